@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs'
 import { BY_VARIABLE, EXIT_MEANINGS, keyOf, SETTINGS, variableOf } from '@cairn/cli'
 import { S3_OPERATIONS, S3_REFUSED_OPERATIONS } from '@cairn/gateway'
 import { commandsPage } from './commands.ts'
+import { libraryPage } from './library.ts'
+import { withLibrary } from './library-exports.ts'
 import { code, page, table } from './markdown.ts'
 
 const ERRORS = new URL('../../packages/core/src/base/errors.ts', import.meta.url)
@@ -15,6 +17,7 @@ export function referencePages(): Record<string, string> {
     'docs/reference/commands.md': commandsPage(),
     'docs/reference/settings.md': settingsPage(),
     'docs/reference/errors.md': errorsPage(),
+    'docs/reference/library.md': withLibrary(libraryPage),
     'docs/reference/s3.md': s3Page()
   }
 }

@@ -137,16 +137,9 @@ function bundleForWeb(root: string, folder: string) {
     ...common,
     // Separate entry points, so that a web page need not load the recovery phrase word list.
     entryPoints: Object.fromEntries(
-      [
-        'index',
-        'unstorage',
-        'keyv',
-        'client',
-        'encryption/phrase',
-        'encryption/link',
-        'names/keys',
-        'copies'
-      ].map((name) => [name, join(root, 'packages/client/src', `${name}.ts`)])
+      ['index', 'unstorage', 'keyv', 'client', 'encryption/phrase', 'encryption/link', 'names/keys'].map(
+        (name) => [name, join(root, 'packages/client/src', `${name}.ts`)]
+      )
     ),
     splitting: true,
     inject: [OLDER_RUNTIMES],

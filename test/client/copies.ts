@@ -3,7 +3,7 @@
 // beside others
 
 import { until } from '@cairn/cli'
-import { changeCopies } from '@cairn/client'
+import { changeCopies } from '@cairn/client/internal'
 import { type CairnNode, createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

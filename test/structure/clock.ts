@@ -95,7 +95,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'gateway/serve.ts',
     'gateway/web/share-links.ts',
     'node/access/registry.ts',
-    'node/access/token-view.ts',
     'node/home/access.ts'
   ],
   'the plausibility of the wall clock itself': ['backup/run/clock.ts', 'node/health/wall-clock.ts'],

@@ -1,7 +1,8 @@
 // limit: 400 s
 // beside others
 /** Thumbnails in the web UI and behind links, and encrypted content, which only the browser reads. */
-import { createClient, linkText, parseLink, phraseOf } from '@cairn/client'
+import { createClient, parseLink, phraseOf } from '@cairn/client'
+import { linkText } from '@cairn/client/internal'
 import { serveLinks } from '@cairn/gateway'
 import type { Page } from 'playwright-core'
 import { suite } from 'uvu'

@@ -185,7 +185,7 @@ export { CAR_ROOTS_MAX, type CarSection, COMPRESSED_CAR_TYPE, carLength, carOf, 
 export { createCdc } from './tree/cdc.ts'
 export { type Completeness, completeness } from './tree/completeness.ts'
 export { contentSize } from './tree/content-size.ts'
-export type { DirectoryLayout } from './tree/directory.ts'
+export type { DirectoryLayout, InTree } from './tree/directory.ts'
 export {
   DIRECTORY_BYTES_MAX,
   type DirectoryEntry,
@@ -204,6 +204,7 @@ export {
   fileOver,
   joinFiles,
   type Root,
+  type SmallSource,
   type WriteOptions
 } from './tree/file.ts'
 export { LINK_HEADERS, type LinkTerms, linkRootBlock, readLinkRoot } from './tree/link-root.ts'
@@ -214,4 +215,4 @@ export {
   type Stat,
   stat
 } from './tree/read.ts'
-export { dagBlocks, type WalkEntry, walk } from './tree/walk.ts'
+export { dagBlocks, type WalkEntry, type Walked, walk } from './tree/walk.ts'

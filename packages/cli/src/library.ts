@@ -3,29 +3,75 @@
  * the first node, so programs that only use the client never pay for it.
  */
 import type { Backups } from '@cairn/backup'
-import type { CairnNode, NodeOptions } from '@cairn/node/api'
+import type { Client, InviteLimits, NodeEvent } from '@cairn/client'
+import type { CairnError, PeerId } from '@cairn/core'
+import type {
+  Counters,
+  DiskOption,
+  CairnNode as InternalNode,
+  LeaveOptions,
+  NetworkInfo,
+  NodeOptions
+} from '@cairn/node/api'
 
 export type {
   BackupEvent,
   BackupOptions,
   BackupResult,
+  BackupSummary,
   Backups,
+  CallOptions,
+  MachinesToSwitchOn,
+  MetadataOptions,
+  RememberedOptions,
   RestoreOptions,
-  RestoreResult
+  RestoreResult,
+  RetentionRules,
+  SavedState,
+  Skipped,
+  StateInfo
 } from '@cairn/backup'
 export * from '@cairn/client'
-export type { CairnNode, NodeOptions }
+export type { Counters, DiskOption, LeaveOptions, NetworkInfo, NodeOptions }
+
+/** A node that runs in this process. Its `client` has the calls that also work on a remote node. */
+export interface CairnNode {
+  /** The whole client API, without a server. */
+  readonly client: Client
+  readonly id: PeerId
+  readonly name: string
+  readonly network: NetworkInfo
+  /** The data directory. */
+  readonly home: string
+  /** The token for the HTTP API that `serveNode` serves. */
+  readonly token: string
+  /** Notices from the start of the node, for its operator. */
+  readonly notes: readonly string[]
+  /** The multiaddrs at which other nodes reach this one. */
+  addresses(): string[]
+  /** The text with which another node joins, by default within seven days. */
+  invite(limits?: InviteLimits): string
+  /** The work done since the start. */
+  counters(): Counters
+  /** Yields the node's events from now on. */
+  events(signal?: AbortSignal): AsyncIterable<NodeEvent>
+  /** Hands the node's replicas over to the others, and stops it. @throws TOO_FEW_REPLICAS, LAST_COPY */
+  leave(options?: LeaveOptions): Promise<void>
+  /** Stops the node. Calls in progress fail with UNREACHABLE, and acknowledged writes are durable. */
+  stop(): Promise<void>
+  /** Resolves once the node has ended. If it has failed, `error` is the cause. */
+  readonly closed: Promise<{ error: CairnError | undefined }>
+}
 
 /**
  * Runs a node in this process until its `stop` is called. `join` takes all that `cairn join` takes: an
  * invite, an address, a peers file, a DNS name or `testnet`.
  */
 export async function createNode(options: NodeOptions): Promise<CairnNode> {
-  const { createNode: create, followSharedTokens } = await import('@cairn/node')
+  const { createNode: create } = await import('@cairn/node')
   const { withNetworkFound } = await import('./local/find-network.ts')
   const notices: string[] = []
   const node = await create(await withNetworkFound(options, (text) => notices.push(text)))
-  await followSharedTokens(node)
   return Object.assign(node, { notes: [...notices, ...node.notes] })
 }
 
@@ -56,7 +102,8 @@ export interface ServedNode {
 export async function serveNode(node: CairnNode, options: ServeNodeOptions = {}): Promise<ServedNode> {
   const { serveNode: serve } = await import('@cairn/gateway')
   const onStop = (): void => void close().finally(() => node.stop())
-  const { url, close } = await serve(node, { ...options, onStop })
+  // Only `createNode` makes a `CairnNode`, and it returns the whole node.
+  const { url, close } = await serve(node as InternalNode, { ...options, onStop })
   return { url, close }
 }
 
@@ -70,12 +117,13 @@ export interface OpenBackupsOptions {
 }
 
 /** The backups that `cairn backup` makes with this data directory: the same keys, settings and caches. */
-export async function openBackups({ nodes, ...options }: OpenBackupsOptions = {}): Promise<Backups> {
+export async function openBackups(options: OpenBackupsOptions = {}): Promise<Backups> {
+  const { nodes, ...local } = options
   const [{ createBackups }, { openHost }] = await Promise.all([
     import('@cairn/backup'),
     import('./session/host.ts')
   ])
-  const host = await openHost({ ...options, ...(nodes && { node: [...nodes] }) })
+  const host = await openHost({ ...local, ...(nodes && { node: [...nodes] }) })
   return createBackups({
     ...host,
     client(link) {

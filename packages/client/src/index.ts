@@ -1,40 +1,77 @@
-/** The Cairn client library: the full node API, with every block verified. */
+/**
+ * Entry point of `cairn-client`: the functions that a user needs, and the types of their signatures.
+ * `docs/reference/library.md` lists them. What only Cairn's own packages use belongs in `internal.ts`.
+ */
 
 export type {
+  Attributes,
+  Block,
   BucketQuota,
   BucketUsage,
+  ByteSource,
   Damage,
+  Digested,
+  DigestName,
+  Digests,
   Edited,
+  Entry,
+  HashName,
   ImportFinding,
   ImportProgress,
+  ImportRequest,
   ImportSource,
+  InTree,
+  KeyRange,
+  Losses,
   LostKeys,
   LostObject,
+  PathEdit,
   Restored,
-  TrashEntry
+  Root,
+  SmallSource,
+  TrashEntry,
+  TreeEntry,
+  WalkEntry,
+  Walked
 } from '@cairn/blocks'
-export { CairnError, type ErrorCode } from '@cairn/core'
+export {
+  CairnError,
+  type CairnErrorOptions,
+  type ErrorBody,
+  type ErrorCode,
+  type FaultKind,
+  type Member,
+  type MemberMetadata,
+  type MemberState,
+  type MirrorPhase,
+  type OwnerQuota,
+  type PeerId,
+  type PersonUsage,
+  type RefTerms,
+  type RefUpdateOptions,
+  type SeatProspect,
+  type SeatRules
+} from '@cairn/core'
 export type { Client, ClientOptions } from './api.ts'
 export { createClient } from './client.ts'
-export { type CopiesChanged, type CopiesProgress, changeCopies } from './copies.ts'
 export type { Found, WithDigests } from './download/digest-lookup.ts'
 export type { GetOptions, Got, Range } from './download/get.ts'
-export { type Link, linkText, parseLink, SHARED_MS } from './encryption/link.ts'
-export { phraseOf, secretOf, seedOf } from './encryption/phrase.ts'
+export { type Link, parseLink } from './encryption/link.ts'
+export { phraseOf, secretOf } from './encryption/phrase.ts'
 export {
   exportKey,
   importKey,
+  type NetworkName,
   newSeed,
   type RefKey,
   type RefMemory,
   type RefRank,
   refKey
 } from './names/keys.ts'
+export type { StateLock, StateLocks } from './names/locks.ts'
 export type { MirrorOptions, Mirrors } from './names/mirrors.ts'
-export { splitOwner } from './names/owners.ts'
-export type { PinOptions } from './names/pins.ts'
-export { type PutFacts, putFacts } from './names/put-metadata.ts'
-export type { RefListOptions, Replaced } from './names/ref-types.ts'
+export type { OpenedPin, PinOptions, Pins } from './names/pins.ts'
+export type { RefListOptions, Replaced, Resolved } from './names/ref-types.ts'
 export type {
   Ref,
   RefOptions,
@@ -45,16 +82,78 @@ export type {
   RefWithReceipts
 } from './names/refs.ts'
 export type { Meant } from './names/resolve.ts'
-export { type Kept, type KeptCopies, type KeptLimit, rootsKept } from './names/retained-blocks.ts'
+export type { Kept, KeptCopies, KeptLimit } from './names/retained-blocks.ts'
 export type { S3Key, S3Keys } from './names/s3.ts'
 export type { TreeCache } from './names/tree-cache.ts'
 export type { WhatIfOptions } from './names/what-if.ts'
-export type { Origins, Token, Tokens } from './nodes/access.ts'
-export type { Expulsion, InviteLimits, Revocation, RevocationOptions } from './nodes/admission.ts'
+export type { Origins, Token, TokenOptions, Tokens } from './nodes/access.ts'
+export type { AdminCalls } from './nodes/admin-calls.ts'
+export type {
+  AdmissionCalls,
+  Expulsion,
+  InviteLimits,
+  Revocation,
+  RevocationOptions
+} from './nodes/admission.ts'
 export type { List } from './nodes/list.ts'
 export type { EventOptions, ImportOptions } from './nodes/ndjson-calls.ts'
-export type { Fetch } from './nodes/nodes.ts'
-export type * from './nodes/types.ts'
+export type { Fetch, OnWork } from './nodes/nodes.ts'
+export type {
+  AbsentNode,
+  Ack,
+  Affected,
+  AuditState,
+  ClockProblem,
+  Connectivity,
+  ContentStat,
+  DagStatus,
+  DamageStatus,
+  DiskState,
+  DiskStatus,
+  Forecast,
+  FsckName,
+  FsckProblem,
+  FsckProgress,
+  FsckReport,
+  GcResult,
+  HeldReceipt,
+  Holding,
+  LeaseRenewal,
+  LeaseRenewalRequest,
+  LeaveProgress,
+  LendingStatus,
+  MemberScrub,
+  Mirror,
+  NameProblem,
+  NameUsage,
+  NetworkScrub,
+  NodeEvent,
+  NodeInfo,
+  NodeStatus,
+  Outcome,
+  Outlook,
+  PathCheck,
+  PeerInfo,
+  Pin,
+  Promoted,
+  ProofCount,
+  ProofProgress,
+  ProofResult,
+  ProtocolStatus,
+  RenewedOwner,
+  Safety,
+  ScrubProgress,
+  ScrubResult,
+  ScrubStatus,
+  ShortBlock,
+  Signalled,
+  Usage,
+  UsageReport,
+  Verdict,
+  WhatIf,
+  WorkProgress
+} from './nodes/types.ts'
+export type { EncryptedTreeInfo, UploadRoot } from './nodes/upload-blocks.ts'
 export type {
   Bucket,
   BucketPutOptions,
@@ -62,15 +161,19 @@ export type {
   CommonPrefix,
   KeyChange,
   KeyInfo,
+  ListOptions,
   Unless,
   WatchOptions
 } from './upload/bucket-types.ts'
 export type { Expect } from './upload/expect.ts'
-export { type DigestedOptions, digestedBlocks, type KnownFile } from './upload/file-digests.ts'
-export type { PutOptions } from './upload/importer.ts'
+export type { OnFile } from './upload/file-digests.ts'
+export type { PutOptions, TreeOptions } from './upload/importer.ts'
 export type { CreatedLink, LinkOptions } from './upload/link.ts'
+export type { WithNaming } from './upload/naming.ts'
 export type { Progress, Put, PutResult } from './upload/put.ts'
-export type { RefUpdate } from './upload/set-name.ts'
+export type { RefToPoint, RefUpdate } from './upload/set-name.ts'
 export type { Shared, ShareOptions } from './upload/share.ts'
-export type { DirEntry, PathContent, Source } from './upload/source.ts'
-export type { DeleteOptions, Trash, TrashWork } from './upload/trash.ts'
+export type { Bytes, DirEntry, PathContent, Source } from './upload/source.ts'
+export type { DeleteOptions, Trash, TrashPath, TrashWork } from './upload/trash.ts'
+export type { RemovedRoots } from './upload/trash-roots.ts'
+export type { UploadOptions } from './upload/upload.ts'

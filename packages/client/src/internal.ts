@@ -1,12 +1,20 @@
 /** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
 
+export { clientOver } from './client.ts'
+export { changeCopies } from './copies.ts'
+export type { FetchBlock } from './download/fetch-blocks.ts'
+export { linkText } from './encryption/link.ts'
+export { seedOf } from './encryption/phrase.ts'
 export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
 export { leastCopies } from './names/least-copies.ts'
 export { isNameEncrypted } from './names/name-encryption.ts'
+export { splitOwner } from './names/owners.ts'
 export { isLinkPin } from './names/pins.ts'
 export { portableTerms } from './names/portable-terms.ts'
-export { provenRoot, putMetadataOf, withPutOf, writerOf } from './names/put-metadata.ts'
+export { provenRoot, putFacts, putMetadataOf, withPutOf, writerOf } from './names/put-metadata.ts'
 export { removedIfExpired } from './names/read-before-update.ts'
+export { rootsKept } from './names/retained-blocks.ts'
+export type { Call, NodeAt, Nodes } from './nodes/nodes.ts'
 export {
   copiesByCount,
   copiesByNetwork,
@@ -19,3 +27,6 @@ export { summarize } from './summary/summary.ts'
 export type * from './summary/types.ts'
 export { recordedIntervals } from './summary/unscheduled.ts'
 export { treeOfRoot } from './upload/bucket-tree.ts'
+export type { KnownFile } from './upload/file-digests.ts'
+export { inBatches, sendWindowed } from './upload/stages.ts'
+export { createUploadWindow, type UploadWindow } from './upload/window.ts'

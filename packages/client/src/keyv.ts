@@ -10,7 +10,7 @@ export interface KeyvStore {
   iterator(): AsyncGenerator<[key: string, value: string | undefined], void>
 }
 
-/** @param bucket the bucket that stores the values */
+/** A store for Keyv, whose values are in this bucket. */
 export function keyvStore(client: Pick<Client, 'bucket'>, bucket: string): KeyvStore {
   const values = client.bucket(bucket)
   const get = async (key: string) => (await values.get(key))?.text()

@@ -5,7 +5,7 @@ import type { Client } from './api.ts'
 const keyOf = (key: string): string => key.replaceAll(':', '/')
 const toStorageKey = (key: string): string => key.replaceAll('/', ':')
 
-type Meta = { size: number; etag?: string; mtime?: Date }
+export type ItemMetadata = { size: number; etag?: string; mtime?: Date }
 
 /** Structurally compatible with unstorage's `Driver`, to avoid a dependency. */
 export interface CairnDriver {
@@ -16,12 +16,12 @@ export interface CairnDriver {
   setItem(key: string, value: string): Promise<void>
   setItemRaw(key: string, value: Uint8Array | string): Promise<void>
   removeItem(key: string): Promise<void>
-  getMeta(key: string): Promise<Meta | null>
+  getMeta(key: string): Promise<ItemMetadata | null>
   getKeys(base?: string): Promise<string[]>
   clear(base?: string): Promise<void>
 }
 
-/** @param bucket the bucket that stores the values */
+/** A driver for unstorage, whose values are in this bucket. */
 export function cairnDriver(client: Pick<Client, 'bucket'>, bucket: string): CairnDriver {
   const values = client.bucket(bucket)
   const keysOf = async (base = ''): Promise<string[]> =>

@@ -56,6 +56,8 @@ export * from './base/crypto.ts'
 export {
   ASLEEP_MARK,
   CairnError,
+  type CairnErrorOptions,
+  type ErrorBody,
   type ErrorCode,
   errorsOf,
   isError,
@@ -336,7 +338,7 @@ export {
   mergeCredentials
 } from './refs/rules/credential-merge.ts'
 export { hasMajorities } from './refs/rules/directory.ts'
-export type { Draft, RefWant } from './refs/rules/draft.ts'
+export type { Draft, RefUpdateOptions, RefWant } from './refs/rules/draft.ts'
 export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
 export { type KnownRef, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'

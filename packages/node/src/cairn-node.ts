@@ -6,7 +6,6 @@ import { CairnError, checkMetadata, type PeerId } from '@cairn/core'
 import type { AccessSync } from './access/access-sync.ts'
 import { createCredentialRegistry } from './access/registry.ts'
 import { sharedAccessOf } from './access/shared-access.ts'
-import { withTokenView } from './access/token-view.ts'
 import { depart } from './admin/decommission.ts'
 import { expelNode, revokeInvites } from './admin/expel.ts'
 import { createLinkServers } from './admin/link-servers.ts'
@@ -96,7 +95,8 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
     network: networkInfo(shell, siblings),
     home: home.path,
     token: home.token,
-    ...withTokenView({ access: home.access, credentials, shared, ownToken: home.token, closed }),
+    access: home.access,
+    credentials,
     links: home.links,
     linkServers: createLinkServers(shell, (peer) => isSibling(siblings, peer)),
     clock,

@@ -10,7 +10,6 @@ export {
   isInMajority
 } from './access/credential-store.ts'
 export { createCredentialRegistry } from './access/registry.ts'
-export { followSharedTokens } from './access/token-view.ts'
 export { INLINE_FILE_BYTES_MAX } from './api/files.ts'
 export type * from './api/index.ts'
 export { toJson } from './base/json.ts'

@@ -3,7 +3,8 @@
  * the browser never sends. At any other address, the server lists and streams unencrypted content.
  */
 import { parseCid, readLinkRoot } from '@cairn/blocks'
-import { createClient, linkText, parseLink } from '@cairn/client'
+import { createClient, parseLink } from '@cairn/client'
+import { linkText } from '@cairn/client/internal'
 import { signal } from '@preact/signals'
 import { render } from 'preact'
 import { Browser, type BrowserProps } from './browser/browser.tsx'

@@ -11,7 +11,7 @@ import {
   resolvePath,
   type TreeEntry
 } from '@cairn/blocks'
-import type { KnownFile } from '@cairn/client'
+import type { KnownFile } from '@cairn/client/internal'
 import { CairnError } from '@cairn/core'
 import { kindByFiles, MARKER_BYTES_MAX } from './own-directories.ts'
 

@@ -1,6 +1,7 @@
 /** The digest records of a name after it has gone back to an earlier root. */
 import { parseCid } from '@cairn/blocks'
-import { type Client, type RefState, rootsKept } from '@cairn/client'
+import type { Client, RefState } from '@cairn/client'
+import { rootsKept } from '@cairn/client/internal'
 import { isUnreadable } from '@cairn/core'
 
 type Metadata = Record<string, string>

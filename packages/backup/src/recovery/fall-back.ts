@@ -4,7 +4,8 @@
  */
 
 import { parseCid, stat } from '@cairn/blocks'
-import { type Client, type Damage, rootsKept } from '@cairn/client'
+import type { Client, Damage } from '@cairn/client'
+import { rootsKept } from '@cairn/client/internal'
 import { CairnError, isUnreadable, SET_BACK_MARK, setBackMarkOf } from '@cairn/core'
 import { blocksOf, find } from '../states/dag.ts'
 import { backupRef } from '../states/record.ts'

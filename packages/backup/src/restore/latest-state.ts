@@ -2,7 +2,8 @@
  * Choice of the state that `cairn restore NAME` restores. A backup without a quorum saves its state and
  * leaves the name behind, so the states decide. They are pins, which any machine of their owner can list.
  */
-import { type Client, putFacts, type Ref } from '@cairn/client'
+import type { Client, Ref } from '@cairn/client'
+import { putFacts } from '@cairn/client/internal'
 import { backupReportOf, CairnError, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'

@@ -2,7 +2,8 @@
  * The states on which a run builds: the latest one, and those before it back to the first that has the last
  * version of every entry. They tell the run which disks to expect, and supply what it cannot read.
  */
-import { putFacts, type Ref } from '@cairn/client'
+import type { Ref } from '@cairn/client'
+import { putFacts } from '@cairn/client/internal'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { StateDescription } from '../states/description.ts'

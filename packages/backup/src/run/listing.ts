@@ -1,7 +1,8 @@
 /** Listings of backups, of the states of one, and of the versions of a file. */
 import { dirname, join } from 'node:path'
 import { stat } from '@cairn/blocks'
-import { putFacts, type Ref, splitOwner } from '@cairn/client'
+import type { Ref } from '@cairn/client'
+import { putFacts, splitOwner } from '@cairn/client/internal'
 import { backupReportOf, CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { Skipped } from '../api/results.ts'

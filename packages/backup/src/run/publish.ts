@@ -1,6 +1,6 @@
 /** The late update of a name, after a run without a quorum has saved its state. */
 import { labelOfTitle } from '@cairn/blocks'
-import { putFacts } from '@cairn/client'
+import { putFacts } from '@cairn/client/internal'
 import { CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'

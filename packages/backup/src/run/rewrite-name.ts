@@ -1,6 +1,6 @@
 /** What a rewrite changes in the name of its backup: the purged patterns, and the root. */
-import { putFacts, type Ref } from '@cairn/client'
-import { withPutOf } from '@cairn/client/internal'
+import type { Ref } from '@cairn/client'
+import { putFacts, withPutOf } from '@cairn/client/internal'
 import { BACKUP_REPORT, omitUndefined } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { BackupSettings } from '../policy/settings.ts'

@@ -1,7 +1,8 @@
 /** Warning for earlier states with the keys of a data directory, which releases up to 0.5.1 stored. */
 import { realpath } from 'node:fs/promises'
 import { resolvePath } from '@cairn/blocks'
-import { type Ref, rootsKept } from '@cairn/client'
+import type { Ref } from '@cairn/client'
+import { rootsKept } from '@cairn/client/internal'
 import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { pathBelow } from '../files/sources.ts'

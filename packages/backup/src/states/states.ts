@@ -14,7 +14,8 @@ import {
   parseStateTitle,
   stateTitles
 } from '@cairn/blocks'
-import { type Client, type Pin, type Ref, splitOwner } from '@cairn/client'
+import type { Client, Pin, Ref } from '@cairn/client'
+import { splitOwner } from '@cairn/client/internal'
 import { BACKUP_SETTINGS, CairnError, isUnreadable, omitUndefined, operand } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'

@@ -70,7 +70,7 @@ export function symlinkBlock(
   return makeBlock(encodeSymlink(bytes, attributes), 'dag-pb', options.hash ?? 'sha2-256')
 }
 
-interface InTree {
+export interface InTree {
   readonly path: readonly string[]
   /** Attributes that are kept with the entry, and so change its CID. */
   readonly attributes?: Attributes

@@ -47,7 +47,7 @@ export interface WalkOptions {
   withEncrypted?: boolean
 }
 
-interface Walked {
+export interface Walked {
   readonly path: readonly string[]
   readonly cid: CID
   /** The attributes that were kept with the entry. A file of one block has none. */

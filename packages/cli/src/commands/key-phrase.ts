@@ -66,7 +66,7 @@ async function showPhrase(session: Session): Promise<void> {
 
 /** Signing keys that are not derived from the encryption key: imported, or created before it. */
 async function foreignKeys(home: string, secret: Uint8Array): Promise<string[]> {
-  const { seedOf } = await import('@cairn/client')
+  const { seedOf } = await import('@cairn/client/internal')
   const names = await keyNames(home)
   const isOther = await Promise.all(
     names.map(async (name) => !Buffer.from(await readSeed(home, name)).equals(seedOf(secret, name)))

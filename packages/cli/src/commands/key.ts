@@ -37,7 +37,7 @@ async function idOf(seed: Uint8Array): Promise<string> {
 
 async function newKey(session: Session, name: string): Promise<void> {
   const { home, out } = session
-  const { seedOf } = await import('@cairn/client')
+  const { seedOf } = await import('@cairn/client/internal')
   const { secret } = await ownSecret(home)
   const seed = seedOf(secret, name)
   await writeSeed(home, name, seed)

@@ -2,7 +2,8 @@
 
 import { leaseStatus, lostRootTest, withFileBytes } from '@cairn/backup/internal'
 import { parseStateTitle } from '@cairn/blocks'
-import { type Client, type Pin, putFacts, type Ref } from '@cairn/client'
+import type { Client, Pin, Ref } from '@cairn/client'
+import { putFacts } from '@cairn/client/internal'
 import { BUCKET_CREATED, CairnError, DEDUP_KEY, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
 import { keyIds } from '../session/keys.ts'

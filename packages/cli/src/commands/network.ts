@@ -1,5 +1,5 @@
 /** `cairn network`: show the network, change its settings, or export its peers. */
-import { changeCopies } from '@cairn/client'
+import { changeCopies } from '@cairn/client/internal'
 import { CairnError, hasOneOwner, type MinCopies, networkKind, offersSpace, REPLICAS_MAX } from '@cairn/core'
 import type { Command } from 'commander'
 import { dnsRecords } from '../local/find-network.ts'

@@ -9,7 +9,8 @@ import {
   rollbackMetadata
 } from '@cairn/backup/internal'
 import { parseStateTitle } from '@cairn/blocks'
-import { type Client, type Pin, type RefState, rootsKept, splitOwner, type TrashEntry } from '@cairn/client'
+import type { Client, Pin, RefState, TrashEntry } from '@cairn/client'
+import { rootsKept, splitOwner } from '@cairn/client/internal'
 import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'

@@ -1,7 +1,8 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
 import { warnOfNameCollisions } from '@cairn/backup/internal'
-import { type Client, type RefSetOptions, type RefState, splitOwner } from '@cairn/client'
+import type { Client, RefSetOptions, RefState } from '@cairn/client'
+import { splitOwner } from '@cairn/client/internal'
 import { isTrashName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, safe } from '../output/format.ts'

@@ -14,7 +14,10 @@ const UNIQUE_PREFIX_LETTERS = 4
 /** Derives the seed of a named signing key (`refKey`), identically on every machine with the secret. */
 export const seedOf = (secret: Uint8Array, name: string): Uint8Array => keyFor(secret, `name ${name}`)
 
-export const phraseOf = (secret: Uint8Array): string => entropyToMnemonic(secret, wordlist)
+/** Encodes a secret of 32 bytes as a recovery phrase. */
+export function phraseOf(secret: Uint8Array): string {
+  return entropyToMnemonic(secret, wordlist)
+}
 
 /** Decodes a recovery phrase. @throws CairnError BAD_REQUEST, naming the wrong word */
 export function secretOf(phrase: string): Uint8Array {

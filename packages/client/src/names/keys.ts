@@ -3,7 +3,7 @@
  * served over plain HTTP, which have no `crypto.subtle`. A key's id is the libp2p peer id of its public
  * half; the secret half never goes to a node.
  */
-import { CairnError, createLru, equalBytes, type PeerId, type RefRecord } from '@cairn/core'
+import { CairnError, createLru, equalBytes, type PeerId } from '@cairn/core'
 import { base58btc } from 'multiformats/bases/base58'
 
 /** Signs refs for one owner. */
@@ -22,8 +22,19 @@ export interface RefMemory {
   recall(name: NetworkName): Promise<RefRank | undefined>
   note(name: NetworkName, rank: RefRank): Promise<void>
 }
-export type NetworkName = Pick<RefRecord, 'network' | 'owner' | 'name'>
-export type RefRank = Pick<RefRecord, 'epoch' | 'sequence'>
+
+/** A name, with its owner and the id of its network. */
+export interface NetworkName {
+  network: string
+  owner: PeerId
+  name: string
+}
+
+/** The position of a record in its name's history. The epoch counts before the sequence. */
+export interface RefRank {
+  epoch: number
+  sequence: number
+}
 
 const SEED_BYTES = 32
 const PUBLIC_BYTES = 32
@@ -35,6 +46,7 @@ const ID_PREFIX = Uint8Array.from([0, 36, 8, 1, 18, 32])
 /** Prefix of the key pair in libp2p's protobuf of a secret key. */
 const SECRET_PREFIX = Uint8Array.from([8, 1, 18, 64])
 
+/** 32 random bytes: a seed for `refKey`, or one of the client's `secrets`. */
 export function newSeed(): Uint8Array {
   return crypto.getRandomValues(new Uint8Array(SEED_BYTES))
 }

@@ -1,5 +1,5 @@
 /** Public types of the client's refs API. */
-import type { PeerId, RefTerms, RefWant } from '@cairn/core'
+import type { PeerId, RefTerms, RefUpdateOptions } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { List } from '../nodes/list.ts'
 import type { Ack, Outcome, Pin } from '../nodes/types.ts'
@@ -72,8 +72,7 @@ export interface RefListOptions extends RefOptions {
   metadataKey?: string
 }
 
-export interface RefSetOptions
-  extends Pick<RefWant, 'replicas' | 'lifetimeMs' | 'keep' | 'ifSequence' | 'settle' | 'recover' | 'share'> {
+export interface RefSetOptions extends RefUpdateOptions {
   metadata?: Record<string, string>
   /** Encrypts a new name, as an encrypted put does. An existing name stays as it is. */
   hide?: boolean

@@ -23,7 +23,7 @@ export interface Token {
   signIn?: true
 }
 
-interface TokenOptions extends Signalled {
+export interface TokenOptions extends Signalled {
   /** Only for the first node. Such tokens need no quorum. */
   local?: boolean
 }

@@ -23,6 +23,8 @@ import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import { createRecordWriter } from './digest-record.ts'
 import type { Expectation } from './expect.ts'
 
+export type OnFile = (path: readonly string[], file: Root, digests: Digests) => void
+
 export interface DigestedOptions {
   /** The digests to store in the record. */
   names: readonly DigestName[]
@@ -30,7 +32,7 @@ export interface DigestedOptions {
   /** The name to record for a single file. */
   rootName: string
   /** Called for each file after its last block has been consumed. */
-  onFile?: ((path: readonly string[], file: Root, digests: Digests) => void) | undefined
+  onFile?: OnFile | undefined
   hash?: HashName
   chunkerFor?: TreeOptions['chunkerFor']
   layout?: TreeOptions['layout']

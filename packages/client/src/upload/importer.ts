@@ -11,7 +11,7 @@ import { fillingCache, type TreeCache, withCache } from '../names/tree-cache.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { ChunkingRequest } from './chunking.ts'
 import type { Expect } from './expect.ts'
-import { type DigestedOptions, digestedBlocks } from './file-digests.ts'
+import { digestedBlocks, type OnFile } from './file-digests.ts'
 import { type Put, startPut } from './put.ts'
 import type { DryRun } from './quota-check.ts'
 import { bytesOf, type DirEntry, type Source, sizeInMemory, treeOf } from './source.ts'
@@ -48,7 +48,7 @@ export interface PutOptions extends UploadOptions {
   /** For a directory: receives its interior blocks, so that the next `client.kept` need not fetch them. */
   cache?: TreeCache
   /** Called for each file after its last block. */
-  onFile?: DigestedOptions['onFile']
+  onFile?: OnFile | undefined
   /** Encrypt on the client with its first key, so that no node can read the data. */
   encrypt?: boolean
 }

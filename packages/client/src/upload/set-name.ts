@@ -1,5 +1,6 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
 import { declinesRetention } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
 import { digestsAfter, plainDigests } from '../names/digest-list.ts'
 import { withEncryptionMark } from '../names/name-encryption.ts'
 import { putMetadataOf, writerOf } from '../names/put-metadata.ts'
@@ -26,7 +27,7 @@ export type RefToPoint = RefSetOptions & {
 
 export interface RefUpdate {
   before: Ref | undefined
-  root: UploadRoot['cid']
+  root: CID
   encrypted: boolean
   /** The bytes that the put has sent. Absent if its blocks travel with the update. */
   sentBytes?: number | undefined

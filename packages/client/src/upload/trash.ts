@@ -57,7 +57,7 @@ export interface DeleteOptions extends TrashWork {
 }
 
 /** A path, or that of a file with the ETag that it must have. */
-type TrashPath = string | Omit<PathEdit, 'to'>
+export type TrashPath = string | Omit<PathEdit, 'to'>
 
 export interface Trash {
   /**

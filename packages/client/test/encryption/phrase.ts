@@ -1,7 +1,8 @@
 import { CairnError } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { linkText, parseLink, phraseOf, secretOf } from '../../src/index.ts'
+import { parseLink, phraseOf, secretOf } from '../../src/index.ts'
+import { linkText } from '../../src/internal.ts'
 
 const LEGAL = 'legal winner thank year wave sausage worth '
 const LETTER = 'letter advice cage absurd amount doctor acoustic '

@@ -27,7 +27,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cairn peers', 'client.peers()'],
   ['cairn doctor', 'client.outlook()'],
   [`cairn refuse --undo ${ARG}`, "client.refused.rm(['$1'])"],
-  ['cairn store rebuild', 'rebuildHome(home)'],
+  ['cairn store rebuild', "the CLI's `store rebuild`"],
   ['cairn s3 keys ls', 'client.s3Keys.list()'],
   ['cairn open', 'client.page()'],
   ['add --local', 'pass { local: true }'],

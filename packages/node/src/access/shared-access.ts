@@ -1,11 +1,11 @@
 /** Wiring of a private network's shared tokens and sign-in codes to a running node. */
-import { bool, isPeerOnline, KEYS_BUCKET, type PeerId, struct, text } from '@cairn/core'
+import { bool, struct, text } from '@cairn/core'
 import { peersOf } from '../health/peer-list.ts'
 import { sealingSecrets } from '../home/gatekeeper.ts'
 import { type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type CredentialStoreOptions, createCredentialStore, isInMajority } from './credential-store.ts'
-import type { VersionedAccess } from './token-view.ts'
+import type { SharedAccess } from './registry.ts'
 
 type SharedAccessDeps = QueryDeps &
   Pick<
@@ -36,19 +36,13 @@ const USE_CODE = {
 export function sharedAccessOf(
   shell: SharedAccessDeps,
   options: CredentialStoreOptions
-): VersionedAccess | undefined {
+): SharedAccess | undefined {
   const { privateNetwork, network } = shell
   const { secret } = network
   if (!shell.claimer.shared || privateNetwork === undefined || secret === undefined) return undefined
   return {
     store: createCredentialStore({ ...options, isInMajority: () => isInMajority(peersOf(shell)) }),
     secret: () => sealingSecrets(privateNetwork.gatekeeper, secret)[0] as string,
-    localVersion() {
-      const ref = shell.refs.local({ owner: shell.claimer.id, name: KEYS_BUCKET })
-      const isOnline = (id: PeerId) => isPeerOnline(shell.core.holders, id)
-      const voters = ref?.electorate.map(({ peer }) => peer) ?? []
-      return voters.includes(shell.id) && voters.every(isOnline) ? `${ref?.root}` : undefined
-    },
     shareCodes(codes) {
       serveQuery(shell, USE_CODE, ({ code }) => codes.use(code) !== undefined)
       return async (code) =>

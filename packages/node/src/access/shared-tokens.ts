@@ -27,8 +27,6 @@ export interface SharedTokens {
   /** @param isOwn whether this node's own operator requests it @throws BAD_REQUEST, TOO_FEW_REPLICAS */
   add(request: NewToken & { signIn?: true }, isOwn: boolean): Promise<ListedToken & { token: string }>
   list(): Promise<ListedToken[]>
-  /** The listed tokens by their hashes. A token never changes, so the known ones are not read again. */
-  byHash(known: ReadonlyMap<string, ListedToken>): Promise<Map<string, ListedToken>>
   remove(id: string): Promise<boolean>
   find(hash: string): Promise<Principal | undefined>
 }
@@ -47,9 +45,8 @@ export function createSharedTokens({ store, ownToken, secret, now }: SharedToken
     return bytes && (JSON.parse(Buffer.from(bytes).toString()) as TokenEntry)
   }
   const cache = store.cache(read)
-  const readIds = async () => (await store.entries(ENTRY)).map((entry) => entry.slice(ENTRY.length))
   const readAll = async (): Promise<TokenEntry[]> => {
-    const ids = await readIds()
+    const ids = (await store.entries(ENTRY)).map((entry) => entry.slice(ENTRY.length))
     return (await Promise.all(ids.map((id) => read(id)))).filter((entry) => entry !== undefined)
   }
   const isSignedOut = ({ may, hash, secretMac }: TokenEntry): boolean =>
@@ -80,13 +77,6 @@ export function createSharedTokens({ store, ownToken, secret, now }: SharedToken
     },
     list: async () =>
       (await readAll()).filter((entry) => !isSignedOut(entry) && isListed(entry, now())).map(publicPartOf),
-    async byHash(known) {
-      const byId = new Map([...known].map(([hash, token]) => [token.id, [hash, token] as const]))
-      const readPair = (id: string) =>
-        read(id).then((entry) => entry && ([entry.hash, publicPartOf(entry)] as const))
-      const pairs = await Promise.all((await readIds()).map((id) => byId.get(id) ?? readPair(id)))
-      return new Map(pairs.filter((pair) => pair !== undefined).filter(([, token]) => isListed(token, now())))
-    },
     remove: (id) => store.remove([ENTRY + id]).finally(() => cache.invalidate(id)),
     async find(hash) {
       const entry = await cache.find(idOf(hash))

@@ -74,11 +74,7 @@ export interface CredentialRegistry {
   ): Promise<(T & { lastUsedMs?: number })[]>
 }
 
-/**
- * The tokens and origins that are added here are valid on this node only. On an embedded node, `list`, `find`
- * and `remove` also cover the restricted tokens of its private network. The first calls may lack a token that
- * another node created; `node.client.tokens` always consults a quorum.
- */
+/** The tokens and origins that are valid on this node only. */
 export interface Access {
   readonly tokens: {
     /**

@@ -1,6 +1,6 @@
 /** Pipelined upload of a large file's blocks, in batches bounded by its memory share and window. */
 import type { Block, Root } from '@cairn/blocks'
-import { inBatches, sendWindowed, type UploadWindow } from '@cairn/client/parts'
+import { inBatches, sendWindowed, type UploadWindow } from '@cairn/client/internal'
 import { pipe } from 'it-pipe'
 import type { MemoryShare } from './memory-share.ts'
 

@@ -15,7 +15,7 @@ import {
   readFile,
   sealFile
 } from '@cairn/blocks'
-import { createUploadWindow, type UploadWindow } from '@cairn/client/parts'
+import { createUploadWindow, type UploadWindow } from '@cairn/client/internal'
 import { distancesOf } from '@cairn/core'
 import { blockBuffers } from '@cairn/store'
 import type { CID } from 'multiformats/cid'

@@ -1,7 +1,7 @@
 /** In-process client: the `Client` interface on an embedded node, without an HTTP server. */
 import { parseCid } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { clientOver, type FetchBlock, type NodeAt, type Nodes } from '@cairn/client/parts'
+import { clientOver, type FetchBlock, type NodeAt, type Nodes } from '@cairn/client/internal'
 import type { PeerId } from '@cairn/core'
 import type { CairnNode, NodeEvent } from '../api/node.ts'
 

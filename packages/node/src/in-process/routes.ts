@@ -1,6 +1,6 @@
 /** In-process dispatch of client requests, to the same routes that the HTTP server runs. */
 import type { BucketSettings } from '@cairn/blocks'
-import type { Call } from '@cairn/client/parts'
+import type { Call } from '@cairn/client/internal'
 import { CairnError, omitUndefined } from '@cairn/core'
 import * as z from 'zod'
 import { toJson } from '../base/json.ts'

@@ -1,7 +1,7 @@
 // limit: 180 s
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { changeCopies } from '@cairn/client'
+import { changeCopies } from '@cairn/client/internal'
 import { CairnError, isRefClaim } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

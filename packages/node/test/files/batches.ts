@@ -1,7 +1,7 @@
 /** Long files in batches, with holders that answer when the test says so. */
 // own process
 import { type Block, cidOf, type Root } from '@cairn/blocks'
-import { createUploadWindow } from '@cairn/client/parts'
+import { createUploadWindow } from '@cairn/client/internal'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { putInBatches } from '../../src/files/batches.ts'

@@ -1,5 +1,5 @@
 /** Dialog with the retained earlier states of a name: those of its history, and those that backups pinned. */
-import { rootsKept } from '@cairn/client'
+import { rootsKept } from '@cairn/client/internal'
 import { isMarked, lastEdit, sized } from '@cairn/core'
 import { ArchiveRestore, Download, History } from 'lucide'
 import { useAction } from '../controls/action.tsx'

@@ -1,7 +1,7 @@
 /** List of names and pins, with their replica counts while the network is not healthy. */
 import { HIDDEN_PREFIX, type TrashEntry, trashEntryOf } from '@cairn/blocks'
-import { type Pin, putFacts, type Ref } from '@cairn/client'
-import { isLinkPin, leastCopies, writerOf } from '@cairn/client/internal'
+import type { Pin, Ref } from '@cairn/client'
+import { isLinkPin, leastCopies, putFacts, writerOf } from '@cairn/client/internal'
 import { BUCKET_CREATED, backupReportOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'

@@ -22,32 +22,36 @@ import { withRecovery } from './recoveries.ts'
 /** Earlier states that a new name retains. */
 export const DEFAULT_EARLIER_STATES = 1
 
-/** A requested update. Omitted fields keep their values, unless it re-creates the name (`recreation.ts`). */
-export interface RefWant {
-  owner: PeerId
-  name: string
-  /** The bytes of a CID; `same` for the present root; undefined to remove the ref. */
-  root: Uint8Array | 'same' | undefined
+/** The parts of an update that a user chooses. */
+export interface RefUpdateOptions {
   replicas?: number | undefined
   /** Milliseconds; 0 is unlimited. */
   lifetimeMs?: number | undefined
   /** Number of earlier roots whose blocks are retained. */
   keep?: number | undefined
-  metadata?: RefBody['metadata'] | undefined
   /** Compare-and-swap on the sequence. 0 for a ref that must not exist yet. */
   ifSequence?: number | undefined
-  /** Compare-and-swap on the root. */
-  ifRoot?: Uint8Array | undefined
   /** Supersede conflicting proposals of which none is committed. */
   settle?: boolean | undefined
-  /** Skip the proof of absence, because a second first record would do no harm. For pins. */
-  anew?: boolean | undefined
   /** Appoint new voters without a quorum of the old ones. This may fork the ref. */
   recover?: boolean | undefined
-  /** Eight random hexadecimal digits, which tell this recovery from one on the other side of a partition. */
-  recoveryId?: string | undefined
   /** For a ref with a single voter: give it a normal configuration from now on. */
   share?: boolean | undefined
+}
+
+/** A requested update. Omitted fields keep their values, unless it re-creates the name (`recreation.ts`). */
+export interface RefWant extends RefUpdateOptions {
+  owner: PeerId
+  name: string
+  /** The bytes of a CID; `same` for the present root; undefined to remove the ref. */
+  root: Uint8Array | 'same' | undefined
+  metadata?: RefBody['metadata'] | undefined
+  /** Compare-and-swap on the root. */
+  ifRoot?: Uint8Array | undefined
+  /** Skip the proof of absence, because a second first record would do no harm. For pins. */
+  anew?: boolean | undefined
+  /** Eight random hexadecimal digits, which tell this recovery from one on the other side of a partition. */
+  recoveryId?: string | undefined
 }
 
 export type Draft =

@@ -102,10 +102,17 @@ export interface RefRecord extends RefBody {
 }
 
 /** The record fields that are displayed unchanged. The form of roots and node names depends on the caller. */
-export type RefTerms = Pick<
-  RefRecord,
-  'owner' | 'name' | 'epoch' | 'sequence' | 'hash' | 'predecessors' | 'replicas' | 'lifetimeMs' | 'keep'
->
+export interface RefTerms {
+  owner: PeerId
+  name: string
+  epoch: number
+  sequence: number
+  hash: string
+  predecessors: string[]
+  replicas: number
+  lifetimeMs: number
+  keep: number
+}
 
 export function termsOf(record: RefRecord): RefTerms {
   const { owner, name, epoch, sequence, hash, predecessors, replicas, lifetimeMs, keep } = record
