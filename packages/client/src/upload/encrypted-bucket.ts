@@ -7,6 +7,7 @@ import {
   type Block,
   CODECS,
   type Condition,
+  checkAcceptsPlaintext,
   dateFloorOf,
   deletionRecords,
   emptyEncryptedBucket,
@@ -73,8 +74,8 @@ type Change = ObjectChange & Condition
 export interface BucketKind {
   exists: boolean
   secret: Uint8Array | undefined
-  /** It does not exist, because it has expired encrypted. */
-  wasEncrypted?: boolean
+  /** The encryption with which it has expired, and will be created again. */
+  inherited?: ReturnType<typeof expiredEncryption>
 }
 
 export interface EncryptedBucket {
@@ -110,12 +111,21 @@ export async function secretAt(
   return (await openPart(secrets, root, bytes))?.secret
 }
 
-/** The key that encrypts a new value. A new bucket follows the client's default. @throws BAD_REQUEST */
+/**
+ * The key that encrypts a new value. A new bucket follows the client's default.
+ * @throws BAD_REQUEST, FORBIDDEN
+ */
 async function secretToPut(
   encryption: Encryption,
-  { exists, secret, wasEncrypted }: BucketKind
+  name: string,
+  { exists, secret, inherited }: BucketKind
 ): Promise<Uint8Array | undefined> {
-  if (!exists) return await secretFor(encryption, wasEncrypted || undefined)()
+  if (!exists) {
+    const forNew = await secretFor(encryption, inherited === 'whole' || undefined)()
+    if (forNew === undefined && inherited === 'objects')
+      checkAcceptsPlaintext(fromRefName(name), { defaultEncryption: 'AES256' })
+    return forNew
+  }
   if (secret === undefined && encryption.byDefault !== false && (await encryption.isPersonalNetwork())) {
     throw new CairnError('BAD_REQUEST', 'the bucket is not encrypted, so anyone could read this value', {
       hint: 'use an encrypted bucket, or pass { encrypt: false } to createClient'
@@ -174,7 +184,7 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
   const kind = async (): Promise<BucketKind> => {
     const ref = await deps.latest()
     if (ref?.root !== undefined) return { exists: true, secret: await secretAt(deps, ref.root) }
-    return { exists: false, secret: undefined, wasEncrypted: expiredEncryption(ref) === 'whole' }
+    return { exists: false, secret: undefined, inherited: expiredEncryption(ref) }
   }
   return {
     kind,
@@ -183,7 +193,7 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
         if (isUnencrypted && CairnError.is(error, 'FORBIDDEN')) return { exists: false, secret: undefined }
         throw error
       })
-      return await secretToPut(encryption, found)
+      return await secretToPut(encryption, name, found)
     },
     file: encryptedFile,
     create: async (secret) => await runTask(writer.create(await emptyEncryptedBucket(secret))),

@@ -1,7 +1,7 @@
 /** `PUT` and `DELETE` of `/name/NAME/path`: writes of single files, chunked by the node. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { checkAcceptsPlaintext } from '@cairn/blocks'
-import { CairnError, fromRefName, isPersonal, sized } from '@cairn/core'
+import { CairnError, expiredEncryption, fromRefName, isPersonal, sized, toRefName } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
 import { addObject, mayOnlyAdd } from '@cairn/node'
 import { bucketIn, changeObject, type Principal } from '@cairn/node/routes'
@@ -16,7 +16,7 @@ import type { Address } from './address.ts'
 import { typeByName } from './content-type.ts'
 import type { Site } from './request.ts'
 
-type WritableSite = Pick<Site, 'files' | 'buckets' | 'network'>
+type WritableSite = Pick<Site, 'id' | 'files' | 'buckets' | 'network' | 'refs'>
 
 export interface WriteRequest {
   req: IncomingMessage
@@ -27,8 +27,8 @@ export interface WriteRequest {
 }
 
 export async function changeFile(node: WritableSite, address: Address, request: WriteRequest): Promise<void> {
-  const { files, network, buckets } = node
-  const site = { files, network, buckets: buckets.withMinCopies ?? buckets }
+  const { id, files, network, refs, buckets } = node
+  const site = { id, files, network, refs, buckets: buckets.withMinCopies ?? buckets }
   const { req, res, heartbeat } = request
   const destination = destinationOf(address)
   const options = { ...heartbeat, throws: true }
@@ -70,16 +70,23 @@ interface PutResult {
   etag: string
 }
 
-/** Undefined for a new name. A public network creates it first, so that its files are encrypted. */
-async function openBucket({ buckets, network }: WritableSite, name: string): Promise<OpenBucket | undefined> {
+/** Undefined for a new plain name. One that will encrypt is created first, so that no plaintext is stored. */
+async function openBucket(site: WritableSite, name: string): Promise<OpenBucket | undefined> {
+  const { buckets } = site
   try {
     return await buckets.snapshot(name)
   } catch (error) {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
   }
-  if (!isPersonal(network)) return undefined
+  if (!(await willEncrypt(site, name))) return undefined
   await buckets.create(name)
   return await buckets.snapshot(name)
+}
+
+async function willEncrypt({ id, network, refs }: WritableSite, name: string): Promise<boolean> {
+  if (isPersonal(network)) return true
+  const former = await refs.get({ owner: network.owner ?? id, name: toRefName(name) }, { latest: true })
+  return expiredEncryption(former) !== undefined
 }
 
 async function putFile(

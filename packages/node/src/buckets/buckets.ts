@@ -27,6 +27,7 @@ import type { Shell } from '../shell/shell.ts'
 import { createBucketRefs, requireBucket } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { withLossChecks } from './damaged-base.ts'
+import { markDefaultEncryption } from './encryption-mark.ts'
 import { withDirectUploads } from './file-claims.ts'
 import { firstTree } from './first-tree.ts'
 import { createFlattener } from './flatten.ts'
@@ -96,7 +97,9 @@ export function createBuckets(
   const read = async (ref: BucketRef, signal?: AbortSignal) =>
     withLossChecks(shell, ref, await trees.open(ref, signal))
 
-  const { folded, foldAll } = startFolds(shell, bucketRefs, committer)
+  const { folded, foldAll } = startFolds(shell, bucketRefs, committer, (record) =>
+    markDefaultEncryption(shell, bucketRefs, record)
+  )
 
   const create: MinCopiesParts['create'] = async (typed, options, minCopies) => {
     const { encrypt = shell.network.personal === true } = options ?? {}

@@ -53,11 +53,15 @@ export interface Folds extends Pick<NodeBuckets, 'folded'> {
   foldAll(): Promise<ClusterProgress>
 }
 
-/** Starts folding the idle buckets that this node leads, until the node stops. */
+/**
+ * Starts folding the idle buckets that this node leads, until the node stops.
+ * @param onIdle runs after that for each record, and is repeated until it succeeds
+ */
 export function startFolds(
   shell: FoldsDeps,
   { latest, readRecord }: Pick<BucketRefs, 'latest' | 'readRecord'>,
-  { change, log }: Pick<Committer, 'change' | 'log'>
+  { change, log }: Pick<Committer, 'change' | 'log'>,
+  onIdle: (record: RefRecord) => Promise<void>
 ): Folds {
   const isDelta = async (cid: CID, signal?: AbortSignal) =>
     isDeltaBlock({ cid, bytes: await shell.reads.get(cid, signal) })
@@ -106,7 +110,10 @@ export function startFolds(
       seen.set(id, state)
       if (performance.now() < state.dueMs) continue
       try {
-        if (!(await hasExpired(record))) await foldIdle(record)
+        if (!(await hasExpired(record))) {
+          await foldIdle(record)
+          await onIdle(record)
+        }
         folded.add(record)
       } catch (error) {
         if (hasStopped(shell)) return

@@ -3,7 +3,7 @@
  * checks everything again, and claims the blocks again if the horizon has passed an outdated sequence.
  */
 import { LIFECYCLE_MARK } from '@cairn/blocks'
-import { CairnError, createLru, logMarkOf, RULES_MARK, toRefName } from '@cairn/core'
+import { CairnError, createLru, DEFAULT_ENCRYPTION_MARK, logMarkOf, RULES_MARK, toRefName } from '@cairn/core'
 import type { KnownBucket } from '../api/buckets.ts'
 import type { UploadTarget } from '../api/files.ts'
 import { inlineLimit } from '../files/inline.ts'
@@ -40,7 +40,7 @@ export function createKnownBuckets(
     async find(typed) {
       try {
         const ref = shell.claimer.shared ? refs.local(toRefName(typed)) : undefined
-        if (ref === undefined) return undefined
+        if (ref === undefined || DEFAULT_ENCRYPTION_MARK in ref.metadata) return undefined
         // Only plain buckets have a log. Reading the root could cost a round trip after each checkpoint.
         if (!logMarkOf(ref.metadata) && (await trees.secretOf(ref)) !== undefined) return undefined
         return {
