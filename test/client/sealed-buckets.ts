@@ -4,7 +4,7 @@
 import { Readable } from 'node:stream'
 import { text as textOf } from 'node:stream/consumers'
 import { dagBlocks } from '@cairn/blocks'
-import { type Client, type ClientOptions, createClient } from '@cairn/client'
+import { type Client, type ClientOptions, createClient, type TrashEntry } from '@cairn/client'
 import { CairnError, toHex } from '@cairn/core'
 import { type CairnNode, createNode, type Files } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
@@ -181,6 +181,27 @@ buckets(
     const failure = await bucket.put('key', 'replayed').then(() => 'done', String)
     assert.match(failure, 'the outcome of the write to busy is unknown')
     assert.is((await other.info('key'))?.size, '59'.length)
+  })
+)
+
+buckets(
+  'a restore from the trash reads each node of the tree once, however many paths it checks',
+  withNode(async ({ clientOf }) => {
+    const client = clientOf({ secrets: [SECRET] })
+    const keys = Array.from({ length: 30 }, (_, index) => `a/b/${index}`)
+    await Promise.all(keys.map((key) => client.bucket('diary').put(key, key)))
+    const { entry } = await client.trash.delete('diary', ['a/'])
+    await client.bucket('diary').put('later', 'so that the restore must look for clashes')
+    let requests = 0
+    const counting = clientOf({
+      secrets: [SECRET],
+      fetch(url, init) {
+        requests++
+        return fetch(url, init)
+      }
+    })
+    assert.is((await counting.trash.restore(entry as TrashEntry)).restored, keys.length)
+    assert.ok(requests > 0 && requests < keys.length, `${requests} requests`)
   })
 )
 

@@ -3,8 +3,10 @@
  * caller has received. Those revisions alone decide what is reported, so a break of any length loses nothing.
  * The previous root only narrows the comparison, for as long as its blocks can be read.
  */
+
 import { differingKeys, objectReader, walkObjects } from '@cairn/blocks'
-import { CairnError, createLru } from '@cairn/core'
+import { CairnError } from '@cairn/core'
+import { withBlockCache } from '../download/block-cache.ts'
 import { wait } from '../nodes/wait.ts'
 import { type BucketTree, type Found, openTree, type TreeDeps } from './bucket-tree.ts'
 import type { KeyChange, WatchOptions } from './bucket-types.ts'
@@ -106,11 +108,5 @@ function revisionOf({ cid, modifiedMs = 0, type = '', lost }: Found): string {
 }
 
 function withNodeCache({ refs, reader }: TreeDeps): TreeDeps {
-  const nodes = createLru<string, Uint8Array>({ max: CACHE_BYTES_MAX, weigh: ({ length }) => length })
-  const fetchBlock: TreeDeps['reader']['fetchBlock'] = async (cid, options) => {
-    const bytes = nodes.get(`${cid}`) ?? (await reader.fetchBlock(cid, options))
-    nodes.set(`${cid}`, bytes)
-    return bytes
-  }
-  return { refs, reader: { fetchBlock } }
+  return { refs, reader: { fetchBlock: withBlockCache(reader.fetchBlock, CACHE_BYTES_MAX) } }
 }

@@ -25,6 +25,7 @@ import {
   toRefName
 } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
+import { withBlockCache } from '../download/block-cache.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
 import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost } from '../nodes/nodes.ts'
@@ -43,6 +44,9 @@ import {
 
 /** Concurrent deletes, which share commits. */
 const CONCURRENT_DELETES = 64
+
+/** Size of the cache of tree nodes, bytes. Without it, each check of each path would cost requests. */
+const CACHED_BYTES = 16 * 1024 * 1024
 
 export interface TrashWork extends Signalled {
   /** Called with the number of files so far. */
@@ -199,12 +203,13 @@ async function openBucket(deps: BucketDependencies, name: string, { signal, onPr
   const latest = () => removedIfExpired(deps.refs.get(name, { latest: true, signal }))
   const encrypted = createEncryptedBucket({ ...deps, secrets, latest }, toRefName(name))
   const ref = await latest()
+  const fetchBlock = withBlockCache(deps.reader.fetchBlock, CACHED_BYTES)
   const bucket = (secret: Uint8Array): EditedBucket => ({
     async open() {
       const current = await latest()
       if (current?.root === undefined) throw noSuchBucket(toRefName(name))
       const { root } = current
-      const getBlock = (cid: typeof root) => deps.reader.fetchBlock(cid, { signal })
+      const getBlock = (cid: typeof root) => fetchBlock(cid, { signal })
       return {
         root,
         getBlock,

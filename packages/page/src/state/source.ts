@@ -2,9 +2,9 @@
  * The content behind the file browser: a tree that the client library reads and, if needed, decrypts, or a
  * folder behind a link.
  */
-import { type GetBlock, openLabel, sealLabel } from '@cairn/blocks'
+import { openLabel, sealLabel } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { createLru } from '@cairn/core'
+import { withBlockCache } from '@cairn/client/internal'
 import { api, authorization, base64Of, jsonOf } from './api.ts'
 import { assemble, OPAQUE } from './blobs.ts'
 import { linkTo } from './links.ts'
@@ -42,7 +42,10 @@ const CACHED_BYTES = 32 * 1024 * 1024
 
 /** A tree that only the client library reads, with its keys. */
 export function treeSource(client: Client, root: Cid): Source {
-  const blocks = createLru<string, Uint8Array>({ max: CACHED_BYTES, weigh: ({ length }) => length })
+  const folderBlock = withBlockCache(
+    (cid, options) => client.getBlock(cid, { signal: options?.signal, decrypt: true }),
+    CACHED_BYTES
+  )
   async function* pieces({ cid = root, type, path, size }: Item, { signal, bytesMax, onBytes }: ReadOptions) {
     if (type !== 'directory' && size === 0) return
     const range = bytesMax === undefined ? {} : { range: { start: 0, end: bytesMax - 1 } }
@@ -58,14 +61,7 @@ export function treeSource(client: Client, root: Cid): Source {
     }
   }
   return {
-    list(path, options, signal) {
-      const getBlock: GetBlock = async (cid) => {
-        const bytes = blocks.get(`${cid}`) ?? (await client.getBlock(cid, { signal, decrypt: true }))
-        blocks.set(`${cid}`, bytes)
-        return bytes
-      }
-      return listPath(root, path, getBlock, options)
-    },
+    list: (path, options, signal) => listPath(root, path, (cid) => folderBlock(cid, { signal }), options),
     read: (item, options) => assemble(pieces(item, options)),
     pieces
   }

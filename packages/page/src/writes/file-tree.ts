@@ -1,7 +1,6 @@
 /** One state of an unencrypted name or pin, read by key. Writes are planned on it, and use its ETags. */
-import { type GetBlock, getObject, pageOf, readNode, type StoredObject, walkObjects } from '@cairn/blocks'
-import { removedIfExpired, treeOfRoot } from '@cairn/client/internal'
-import { createLru } from '@cairn/core'
+import { getObject, pageOf, readNode, type StoredObject, walkObjects } from '@cairn/blocks'
+import { removedIfExpired, treeOfRoot, withBlockCache } from '@cairn/client/internal'
 import type { Item } from '../state/source.ts'
 import { connected } from '../state/unlock.ts'
 import { askIfChanged, goneError, type User } from './write.ts'
@@ -35,12 +34,7 @@ const CACHED_BYTES = 8 * 1024 * 1024
 export const keyOf = (path: readonly string[], name: string): string => [...path, name].join('/')
 
 export async function openTree(named: Parameters<typeof treeOfRoot>[0]): Promise<FileTree> {
-  const blocks = createLru<string, Uint8Array>({ max: CACHED_BYTES, weigh: ({ length }) => length })
-  const getBlock: GetBlock = async (cid) => {
-    const bytes = blocks.get(`${cid}`) ?? (await connected().getBlock(cid))
-    blocks.set(`${cid}`, bytes)
-    return bytes
-  }
+  const getBlock = withBlockCache((cid) => connected().getBlock(cid), CACHED_BYTES)
   const { root, get } = await treeOfRoot(named, getBlock)
   return {
     isFile: readNode(named.root, await getBlock(named.root)).type === 'file',
