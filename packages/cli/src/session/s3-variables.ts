@@ -1,7 +1,7 @@
 /** The S3 key and buckets that the environment requests. No message contains a key's id or secret. */
 
 import { readText } from '@cairn/blocks/node'
-import { CairnError } from '@cairn/core'
+import { CairnError, isBucketName } from '@cairn/core'
 
 export const ACCESS_KEY = 'CAIRN_S3_ACCESS_KEY'
 export const SECRET_KEY = 'CAIRN_S3_SECRET_KEY'
@@ -24,7 +24,7 @@ export async function readS3Variables(env: NodeJS.ProcessEnv): Promise<S3Variabl
   if (!(id || secret || env[BUCKETS] || defaults)) return undefined
   if (defaults && defaults !== 'minio')
     throw badConfig(`${DEFAULTS} has the unknown value ${JSON.stringify(defaults)}`, 'use minio, or unset it')
-  const { isBucketName, KEY_ID, KEY_SECRET } = await import('@cairn/gateway')
+  const { KEY_ID, KEY_SECRET } = await import('@cairn/gateway')
   if (!id !== !secret)
     throw badConfig(`${id ? SECRET_KEY : ACCESS_KEY} is not set`, 'set both the access key and its secret')
   if (id && !KEY_ID.test(id.value)) {

@@ -2,8 +2,6 @@
 import { fromRefName, toRefName } from '@cairn/core'
 import { S3Error } from './errors.ts'
 
-export { isBucketName } from '@cairn/core'
-
 /** The longest key, bytes of UTF-8. S3's own limit. */
 export const KEY_BYTES_MAX = 1_024
 

@@ -2,10 +2,10 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { BucketSettings } from '@cairn/blocks'
-import { omitUndefined } from '@cairn/core'
+import { isBucketName, omitUndefined } from '@cairn/core'
 import { isHidden } from '@cairn/node/routes'
 import { ACL_HEADER, publicAclOf } from './acl-header.ts'
-import { escapeBucketName, isBucketName, queryValue } from './address.ts'
+import { escapeBucketName, queryValue } from './address.ts'
 import { authorize, mayShowBucket } from './authorization.ts'
 import { openBody, readAll } from './body.ts'
 import { S3Error } from './errors.ts'

@@ -2,8 +2,10 @@
  * Virtual-hosted addressing: `BUCKET.localhost`, and `BUCKET.DOMAIN` for each configured domain. Any other
  * host is path-style, and a request that could mean two different buckets is refused.
  */
+
+import { isBucketName } from '@cairn/core'
 import { hostName, isAddress } from '../http/host.ts'
-import { type Address, isBucketName } from './address.ts'
+import type { Address } from './address.ts'
 import { S3Error } from './errors.ts'
 
 /** `NAME.localhost` with one of these names is a local proxy, unless such a bucket exists. */

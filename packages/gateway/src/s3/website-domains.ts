@@ -6,10 +6,9 @@
  */
 import { hash } from 'node:crypto'
 import { type BucketSettings, EMPTY_FILE } from '@cairn/blocks'
-import { CairnError, createLru, KEYS_BUCKET } from '@cairn/core'
+import { CairnError, createLru, isBucketName, KEYS_BUCKET } from '@cairn/core'
 import { type Buckets, createSemaphore, type GetOptions, type OpenBucket } from '@cairn/node'
 import { hostName, isAddress } from '../http/host.ts'
-import { isBucketName } from './address.ts'
 import { S3Error } from './errors.ts'
 
 /** Prefix of the index's entries, with their format version. The metadata `bucket` has the name. */

@@ -25,7 +25,7 @@ export function compilePattern(pattern: Pattern): (text: string) => boolean {
 }
 
 /** The characters before the first wildcard. */
-export function literalHead(pattern: Pattern): string {
+function literalHead(pattern: Pattern): string {
   const end = pattern.findIndex((part) => typeof part !== 'string')
   return (end < 0 ? pattern : pattern.slice(0, end)).join('')
 }
