@@ -52,6 +52,7 @@ function build(): Promise<readonly PageFile[]> {
     asset('first-start.html', 'text/html', readSource('first-start.html')),
     asset('first-start.js', 'text/javascript', bundled('first-start.tsx', forPage('/page'))),
     asset('first-start.css', 'text/css', bundled('first-start.css', [])),
+    asset('extras.js', 'text/javascript', bundled('state/extras.ts', FOR_BROWSERS)),
     asset('zstd.js', 'text/javascript', bundled('zstd.ts', FOR_BROWSERS)),
     asset('main.css', 'text/css', bundled('main.css', [])),
     asset('thumbnail-worker.js', 'text/javascript', bundled('thumbnail-worker.ts', FOR_THREAD))

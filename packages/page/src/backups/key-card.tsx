@@ -1,15 +1,14 @@
 /** The card of the recovery phrase: lock and unlock, and on the node's machine, show or correct it. */
-import { phraseOf, secretOf } from '@cairn/client'
 import { isPersonal } from '@cairn/core'
 import { Eye, Lock, Pencil } from 'lucide'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { type Action, ActionButton } from '../controls/menu.tsx'
 import { adoptPhrase, PhraseField, UNLOCK } from '../names/unlock.tsx'
+import { loadExtras } from '../state/load-extras.ts'
 import { isLocal, local } from '../state/local.ts'
-import { loadNames } from '../state/names.ts'
 import { encryptionKey, node } from '../state/state.ts'
 import { runTask } from '../state/tasks.ts'
-import { lock, unlock } from '../state/unlock.ts'
+import { lock } from '../state/unlock.ts'
 import { confirmPhrase, PhraseWords } from './phrase.tsx'
 
 const LOCK: Action = { label: 'Lock', icon: Lock, run: lock }
@@ -19,10 +18,8 @@ const CORRECT: Action = { label: 'Enter another phrase', icon: Pencil, run: () =
 /** The node gives out a phrase only until it is confirmed. Later, only an unlocked browser can show it. */
 async function show(): Promise<undefined> {
   const { phrase: unseen } = await local('phrase', {})
-  if (unseen !== undefined) {
-    if (await confirmPhrase()) await unlock(secretOf(unseen), { isRemembered: true }).then(loadNames)
-    return
-  }
+  if (unseen !== undefined) return void (await confirmPhrase())
+  const { phraseOf } = await loadExtras()
   if (encryptionKey.value === undefined) throw new Error('this page is locked. Open Cairn again to unlock it')
   void openDialog(
     <Dialog title="Your recovery phrase">

@@ -1,9 +1,10 @@
 /** An encrypted backup is worthless without its recovery phrase, so the first one has it written down. */
-import { secretOf } from '@cairn/client'
 import { useState } from 'preact/hooks'
 import type { Fields } from '../controls/action.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
+import { loadExtras } from '../state/load-extras.ts'
 import { local } from '../state/local.ts'
+import { loadNames } from '../state/names.ts'
 import { unlock } from '../state/unlock.ts'
 
 export function PhraseWords({ words }: { words: readonly string[] }) {
@@ -23,8 +24,10 @@ function PhraseDialog({ words, onConfirmed }: { words: readonly string[]; onConf
     if (isShown) return 'stay'
     if (field('first').toLowerCase() !== words[0] || field('last').toLowerCase() !== words.at(-1))
       throw new Error('those are not the words. Compare your paper with the phrase')
+    const { secretOf } = await loadExtras()
     await local('confirm-phrase', {})
     await unlock(secretOf(words.join(' ')), { isRemembered: true })
+    await loadNames()
     return onConfirmed()
   }
   const word = (name: string, label: string) => (

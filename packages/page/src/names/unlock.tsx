@@ -1,6 +1,5 @@
 /** Entry of the recovery phrase. It is never stored, and goes only to this computer's node, on request. */
 import { hideName } from '@cairn/blocks'
-import { secretOf } from '@cairn/client'
 import { counted, sized } from '@cairn/core'
 import { KeyRound, Lock } from 'lucide'
 import type { Fields } from '../controls/action.tsx'
@@ -8,6 +7,7 @@ import { confirmed, Dialog, openDialog } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Empty } from '../controls/layout.tsx'
 import { ActionButton } from '../controls/menu.tsx'
+import { loadExtras } from '../state/load-extras.ts'
 import { isLocal, local } from '../state/local.ts'
 import { loadNames, lockedByWriter, type NameEntry } from '../state/names.ts'
 import { encryptionKey, peers, token } from '../state/state.ts'
@@ -19,7 +19,7 @@ import { printable } from '../text/printable.ts'
 const SAMPLE = 'sample'
 
 async function submit(field: Fields): Promise<void> {
-  const secret = secretOf(field('phrase'))
+  const secret = (await loadExtras()).secretOf(field('phrase'))
   await unlock(secret, { isRemembered: field('remember') !== '' })
   await loadNames()
   if (!isLocal.value) return
@@ -35,7 +35,7 @@ async function submit(field: Fields): Promise<void> {
 
 /** Makes a phrase that of this computer, and unlocks with it. */
 export async function adoptPhrase(phrase: string): Promise<void> {
-  const secret = secretOf(phrase)
+  const secret = (await loadExtras()).secretOf(phrase)
   const { isComplete } = await local('use-phrase', { phrase })
   await unlock(secret, { isRemembered: true })
   await loadNames()

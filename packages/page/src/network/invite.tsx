@@ -2,12 +2,12 @@
 
 import { networkKind } from '@cairn/core'
 import { Plus, UserPlus } from 'lucide'
-import encodeQR from 'qr'
 import { useAction, useLoaded } from '../controls/action.tsx'
 import { Copyable } from '../controls/copyable.tsx'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import type { Action } from '../controls/menu.tsx'
 import { api } from '../state/api.ts'
+import { loadExtras } from '../state/load-extras.ts'
 import { isLocal } from '../state/local.ts'
 import { node } from '../state/state.ts'
 import { connected } from '../state/unlock.ts'
@@ -88,7 +88,9 @@ function Unreachable({ onChange }: { onChange(): void }) {
 }
 
 function QrCode({ text }: { text: string }) {
-  const rows = encodeQR(text, 'raw', { border: QUIET_ZONE })
+  const { value: extras, failure } = useLoaded(loadExtras, [])
+  if (extras === undefined) return failure || null
+  const rows = extras.encodeQR(text, 'raw', { border: QUIET_ZONE })
   const path = rows
     .flatMap((row, y) => row.flatMap((dark, x) => (dark ? [`M${x} ${y}h1v1h-1z`] : [])))
     .join('')
