@@ -118,10 +118,19 @@ async function restoreInPlace(page: Page, user: string): Promise<void> {
   assert.is(await readFile(letter, 'utf8'), 'first')
 }
 
+async function restoreCopy(page: Page, folder: string): Promise<void> {
+  await restoreAll(page, folder)
+  await page.getByText('Restored 3 files').waitFor()
+}
+
 async function move(page: Page, user: string): Promise<void> {
   await goTo(page, 'Backups')
   await choose(page, 'Remove the schedule', 'Documents')
   await finish(page, /^Remove the schedule/, 'Remove')
+  await button(card(page), 'Resume the schedule').waitFor()
+  const copy = region(page, /^Restore of/)
+  assert.is(await button(copy, 'Resume the schedule').count(), 0, 'the copy would be backed up')
+  await dismiss(page, 'Restored 3 files')
   await link(card(page), 'Restore').click()
   await restoreAll(page, user)
   await page.getByText('Restored 3 files').waitFor()
@@ -162,6 +171,7 @@ test(
     await inBrowser(`${lastJson(await run('open', '--no-browser')).url}`, async ({ page }) => {
       await editFolders(page, user)
       await restoreInPlace(page, user)
+      await restoreCopy(page, join(world.folder, 'copy'))
       await move(page, join(world.folder, 'new home'))
       const found = await run('backup', 'find', '*')
       assert.match(found, 'Music/new')

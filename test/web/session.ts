@@ -37,8 +37,17 @@ const verdict = (page: Page, text: string) => region(page, 'Safety of your data'
 
 async function paste(page: Page, token: string): Promise<void> {
   await page.getByLabel('Token').fill(token)
+  const alerts = await page.evaluateHandle(() => {
+    const texts = new Set<string | null>()
+    const record = (): void => {
+      for (const alert of document.querySelectorAll('.console [role=alert]')) texts.add(alert.textContent)
+    }
+    new MutationObserver(record).observe(document.body, { childList: true, subtree: true })
+    return texts
+  })
   await button(page, 'Sign in').click()
   await button(page, 'Sign out').waitFor()
+  assert.equal(await alerts.evaluate((texts) => [...texts]), [], 'errors from before the sign-in')
 }
 
 async function lockAndSignOut(page: Page, other: Page, { client, node, url }: Served): Promise<void> {

@@ -75,7 +75,10 @@ export function useNearScreen<T extends Element>(isWatched = true) {
 export function useKeys(commandOf: (event: KeyboardEvent) => (() => unknown) | false | undefined): void {
   useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent): void => {
-      const isTaken = (event.target as Element).closest('input:not([type=checkbox]), dialog, [popover]')
+      // A dialog loses the focus when its focused button is disabled or removed.
+      const isTaken =
+        document.querySelector('dialog[open]') ??
+        (event.target as Element).closest('input:not([type=checkbox]), [popover]')
       const command = !isTaken && !event.altKey && commandOf(event)
       if (!command) return
       event.preventDefault()

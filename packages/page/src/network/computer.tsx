@@ -36,7 +36,7 @@ async function restarted({ runId }: Computer): Promise<Computer> {
     const [answer] = await Promise.allSettled([local('computer', {}, signal)])
     if (answer.status === 'fulfilled' && answer.value.runId !== runId) return answer.value
   }
-  throw new Error('Cairn has not started again. Open it from the applications menu')
+  throw new Error('Cairn has not started again. Start it, from the applications menu if it is there')
 }
 
 function ComputerDialog() {

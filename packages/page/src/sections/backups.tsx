@@ -88,7 +88,7 @@ function Stored() {
 export function NotLocal() {
   return (
     <p class="banner">
-      To back up or restore folders, open Cairn from the applications menu of the machine that has them.
+      To back up or restore folders, open Cairn on the machine that has them. A pasted token is not enough.
     </p>
   )
 }

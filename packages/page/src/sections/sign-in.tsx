@@ -50,9 +50,9 @@ function TokenField() {
         <input name="token" type="password" autocomplete="current-password" required spellcheck={false} />
       </label>
       <p class="soft small">
-        On the node's machine, opening Cairn from the applications menu signs you in. Elsewhere, paste a
-        token, such as the file <code>token</code> in the node's data directory, usually{' '}
-        <code>~/.cairn/token</code>.
+        Paste a token, such as the file <code>token</code> in the node's data directory, usually{' '}
+        <code>~/.cairn/token</code>. If this computer has Cairn in its applications menu, opening it there
+        signs you in.
       </p>
     </>
   )

@@ -91,15 +91,16 @@ export function loadNames(): Promise<void> {
 }
 
 async function loadUntilFresh(): Promise<void> {
-  try {
-    do {
-      isStale = false
+  do {
+    isStale = false
+    try {
       applyNames(await listNames())
-    } while (isStale)
-    namesError.value = undefined
-  } catch (error) {
-    namesError.value = `The list of names could not be read: ${(error as Error).message}`
-  }
+      namesError.value = undefined
+    } catch (error) {
+      // The load that follows may have another token.
+      if (!isStale) namesError.value = `The list of names could not be read: ${(error as Error).message}`
+    }
+  } while (isStale)
 }
 
 function applyNames(next: readonly NameEntry[]): void {

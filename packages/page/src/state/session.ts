@@ -8,7 +8,7 @@ import { hashOfSection, parseRoute } from '../text/route.ts'
 import { sentence } from '../text/verdict.ts'
 import { chooseFrontPage } from './front-page.ts'
 import { followLocalKey, revokeLocalKey, setLocalKey } from './local.ts'
-import { loadNames, names, trash } from './names.ts'
+import { loadNames, names, namesError, trash } from './names.ts'
 import { startPolling } from './polling.ts'
 import { scheduleStates } from './schedules.ts'
 import {
@@ -172,6 +172,7 @@ async function applyToken(token: string | undefined): Promise<void> {
   currentToken.value = token
   client.value = createClient({ url, ...(token === undefined ? {} : { token }) })
   connectionError.value = undefined
+  namesError.value = undefined
   restartPolling()
   if (token === undefined) rights.value = { may: [] }
   else await loadRights(token)

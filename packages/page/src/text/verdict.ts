@@ -7,7 +7,7 @@ export const NOT_RUNNING = {
   tone: 'unknown',
   title: 'Cairn is not running, or cannot be reached',
   text: 'Your data cannot be checked, and a stopped Cairn makes no backups.',
-  action: { text: 'Open it from the applications menu of its machine.', subject: 'details' }
+  action: { text: 'Start it on its machine, from the applications menu if it is there.', subject: 'details' }
 } as const satisfies Summary
 
 /** The verdict while the polls fail. What was true at the last one may no longer be. */
