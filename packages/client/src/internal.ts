@@ -2,10 +2,10 @@
 
 export { clientOver } from './client.ts'
 export { changeCopies } from './copies.ts'
+export { withBlockCache } from './download/block-cache.ts'
 export type { FetchBlock } from './download/fetch-blocks.ts'
 export { linkText } from './encryption/link.ts'
 export { seedOf } from './encryption/phrase.ts'
-export { withBlockCache } from './download/block-cache.ts'
 export { BACKUP_RECORD, openBackupRecord } from './names/backup-record.ts'
 export { leastCopies } from './names/least-copies.ts'
 export { isNameEncrypted } from './names/name-encryption.ts'

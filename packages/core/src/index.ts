@@ -445,6 +445,7 @@ export {
   BUCKET_CREATED,
   declinesRetention,
   isReplacedVersion,
+  REPLACED_MARK,
   REPLACED_RETENTION_MS,
   replacedVersionLabel,
   replacedVersionName,

@@ -9,13 +9,12 @@ import {
   hasPinMark,
   internalRefKind,
   METADATA_MAX,
+  REPLACED_MARK,
   type RefBody,
   resolvesOtherForks
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 
-/** Metadata key. Its value is `TIME PUT_TIME`. */
-const REPLACED_MARK = 'root.replaced'
 /** The latest valid date, ms. */
 const DATE_MS_MAX = 8.64e15
 

@@ -1,6 +1,6 @@
 /** The table of the names and pins of one section. */
 import { type BucketUsage, readNode } from '@cairn/blocks'
-import { BUCKET_CREATED, DEDUP_KEY, lastEdit } from '@cairn/core'
+import { BUCKET_CREATED, DEDUP_KEY, lastEdit, REPLACED_MARK } from '@cairn/core'
 import { Archive, Database, Lock, Network } from 'lucide'
 import type { ComponentChildren } from 'preact'
 import { downloadOf } from '../browser/browser.tsx'
@@ -44,21 +44,21 @@ interface Props extends Pick<TableProps<NameRow>, 'empty' | 'columns' | 'dateHea
 async function inspect({ root, ref, bytes }: NameEntry, signal: AbortSignal): Promise<Partial<Details>> {
   if (root.code === RAW_CODEC) return { isFolder: false, isEncrypted: false }
   const client = connected(reader)
-  const isBucket =
-    ref !== undefined &&
-    ref.owner === node.value?.network.owner &&
-    (DEDUP_KEY in ref.metadata || BUCKET_CREATED in ref.metadata)
-  const needsUsage = isBucket && isOwner.value && bytes === undefined
+  const typeOfRoot = client
+    .getBlock(root, { signal, decrypt: true })
+    .then((block) => readNode(root, block).type)
+  const measure = async () => {
+    if (ref === undefined || ref.owner !== node.value?.network.owner) return undefined
+    if (!isOwner.value || bytes !== undefined) return undefined
+    // A renamed or restored name has no mark, and the root of an encrypted bucket may be unreadable.
+    const isBucket =
+      DEDUP_KEY in ref.metadata || BUCKET_CREATED in ref.metadata || (await typeOfRoot) === 'bucket'
+    return isBucket ? await client.bucket(ref.name).usage({ signal }) : undefined
+  }
   const results = await Promise.allSettled([
     client.isEncrypted(root, { signal }).then((isEncrypted) => ({ isEncrypted })),
-    client
-      .getBlock(root, { signal, decrypt: true })
-      .then((block) => ({ isFolder: readNode(root, block).type !== 'file' })),
-    needsUsage &&
-      client
-        .bucket(ref.name)
-        .usage({ signal })
-        .then((usage) => ({ usage }))
+    typeOfRoot.then((type) => ({ isFolder: type !== 'file' })),
+    measure().then((usage) => ({ usage }))
   ])
   return Object.assign({}, ...results.map((result) => result.status === 'fulfilled' && result.value))
 }
@@ -68,6 +68,10 @@ function versionOf({ key, root, ref, putMs = 0 }: NameEntry): string {
   const isEdited = ref !== undefined && lastEdit(ref).timeMs > 0
   return `${key} ${isEdited ? Math.floor(putMs / MEASURE_MS) : root}`
 }
+
+/** A renamed or restored folder has lost the time of its last edit, and shows that of its arrival. */
+const replacedMsOf = ({ ref }: NameEntry): number | undefined =>
+  Number.parseInt(ref?.metadata[REPLACED_MARK] ?? '', 10) || undefined
 
 export function NameTable({ section, remarkOf, ...table }: Props) {
   const entries = listed.value.filter((entry) => entry.section === section)
@@ -89,7 +93,7 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
       href: hashOf(entry.route),
       icon: iconOf(section, { ...entry, ...known }),
       size: entry.bytes ?? known.usage?.bytes,
-      modifiedMs: entry.putMs,
+      modifiedMs: entry.putMs ?? replacedMsOf(entry),
       remark: remarkOf?.({ ...entry, usage: known.usage })
     }
   })

@@ -12,9 +12,13 @@ export const chosenIn = (field: Fields, remnants: readonly Remnant[]): Set<strin
 /** The label of its box, and what holds if it is not ended. */
 function wordsOf(remnant: Remnant): { offer: string; otherwise: string } {
   if (remnant.type === 'link') {
-    const { title, entry, isShared } = remnant
+    const { title, path, entry, isShared } = remnant
     const serves = isShared ? 'It may include what you remove, and works' : 'Otherwise it works'
-    return { offer: `Revoke the link to "${title}"`, otherwise: `${serves} until ${day(expiryOf(entry))}.` }
+    const doubt = path === undefined ? 'Its title does not tell what it shares. ' : ''
+    return {
+      offer: `Revoke the link to "${title}"`,
+      otherwise: `${doubt}${serves} until ${day(expiryOf(entry))}.`
+    }
   }
   if (remnant.type === 'schedule') {
     const where = remnant.mayEnd ? '' : " To end it, open Cairn on this node's machine."

@@ -14,6 +14,7 @@ import { type DeletedObject, deletedBelow } from '../state/object-versions.ts'
 import { isOwner } from '../state/state.ts'
 import type { Route } from '../text/route.ts'
 import { day, moment } from '../text/times.ts'
+import { moveBack } from '../writes/move.ts'
 import { purgeEntry, restoreEntry, restoreVersion, type WritableBucket } from '../writes/restore.ts'
 import { mayWrite } from '../writes/write.ts'
 import { inDialog } from './perform.ts'
@@ -67,7 +68,7 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
         actions={[
           mayWrite(entry.name) && {
             ...(isMove ? { label: 'Move back', icon: Undo2 } : restore),
-            run: () => run(inDialog(restoreEntry(entry)))
+            run: () => run(inDialog((isMove ? moveBack : restoreEntry)(entry)))
           },
           !isMove &&
             !isLocked &&

@@ -1,5 +1,5 @@
 /** Renames and moves, alike for the top level and for the entries of a folder. None overwrites a file. */
-import type { BucketSettings } from '@cairn/blocks'
+import type { BucketSettings, TrashEntry } from '@cairn/blocks'
 import { portableTerms } from '@cairn/client/internal'
 import { counted, DEDUP_KEY } from '@cairn/core'
 import { api, bucketPath } from '../state/api.ts'
@@ -18,7 +18,8 @@ import {
   readSeen,
   type Seen
 } from './file-tree.ts'
-import { followMove, retitlePin } from './remnants.ts'
+import { followMove, followMoveBack, renameInTrash } from './follow.ts'
+import { retitlePin } from './remnants.ts'
 import { restoreEntry } from './restore.ts'
 import { createName, isNameTaken, type LiveRef, readSeenName } from './top-level.ts'
 import { ask, described, goneError, isConflict, takenError, type User, type Write } from './write.ts'
@@ -59,6 +60,16 @@ export function move(selection: Selection, to: Folder | undefined): Write {
     const undo = await (isWithin ? moveWithin(selection, to, user) : moveAcross(selection, to, user))
     const folder = to === undefined ? 'Files' : (to.path.at(-1) ?? to.bucket)
     return { text: `Moved ${described(selection.items)} to ${folder}.`, undo }
+  }
+}
+
+/** Undoes a move by its entry in the trash, at any later time. */
+export function moveBack(entry: TrashEntry): Write {
+  return async (user) => {
+    const follow = await followMoveBack(entry)
+    const outcome = await restoreEntry(entry)(user)
+    await follow()
+    return outcome
   }
 }
 
@@ -131,6 +142,7 @@ async function renameAtTop(entry: NameEntry, name: string, user: User): Promise<
         await refs.rm(name, { ifMatch: ref.root })
         throw cause
       })
+    await renameInTrash(ref, name)
   }
   await followMove(entry.name, name, states)
   return async (undoing) => await rename(await namesNow([name]), entry.name)(undoing)

@@ -1,10 +1,10 @@
 /**
  * Remnants: the states, schedules and share links that outlast the removal of an item. Only its title ties a
- * state or link to the item, so the titles follow each move.
+ * state or link to the item, so the titles follow each move. A link whose title names no item may share any.
  */
 import { counted, fromRefName } from '@cairn/core'
 import { isLocal } from '../state/local.ts'
-import { isShareLink, loadNames, type NameEntry, names, pinnedStates } from '../state/names.ts'
+import { isShareLink, type NameEntry, names, pinnedStates, trash } from '../state/names.ts'
 import { schedules } from '../state/schedules.ts'
 import { isOwner } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
@@ -16,28 +16,57 @@ export type Remnant = {
   mayEnd: boolean
   /** It also serves other items, or may be another person's, so it stays unless the user ends it. */
   isShared: boolean
-} & (
-  | { type: 'states'; name: string; entries: NameEntry[] }
-  | { type: 'schedule'; name: string }
-  | { type: 'link'; title: string; entry: NameEntry }
-)
+} & ({ type: 'states'; name: string; entries: NameEntry[] } | { type: 'schedule'; name: string } | Link)
+
+export interface Link {
+  type: 'link'
+  title: string
+  /** What it shares, from the top level. Undefined if the title does not tell. */
+  path: string | undefined
+  entry: NameEntry
+}
 
 const LINK_PREFIX = 'link to '
 /** The names that a backup keeps beside itself, and the metadata key that tells each from a user's name. */
 const SIDE_NAMES = { '@partial': 'backup.partial', '@rewrite': 'backup.rewrite' }
 
-const isAtOrBelow = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`)
+export const isAtOrBelow = (path: string, folder: string): boolean => `${path}/`.startsWith(`${folder}/`)
 export const isHidden = ({ ref, pin }: NameEntry): boolean => (ref ?? pin)?.hiddenAs !== undefined
 
 export const expiryOf = ({ pin }: NameEntry): number => (pin?.createdMs ?? 0) + (pin?.lifetimeMs ?? 0)
 
-/** The links to these paths, into them, and to the folders around them. A path begins with its name. */
-export function linksOf(paths: readonly string[]): Remnant[] {
-  return (names.value ?? []).filter(isShareLink).flatMap((entry): Remnant[] => {
+/** A title is a path that begins with a name or with a CID, or else a text of the link's maker. */
+function pathOfTitle(title: string, items: readonly NameEntry[]): string | undefined {
+  const removed = trash.value.flatMap((entry) => entry.names ?? [])
+  if ([...items.map(({ name }) => name), ...removed].some((name) => isAtOrBelow(title, name))) return title
+  const [only, other] = items.filter(({ root }) => isAtOrBelow(title, `${root}`))
+  return only && !other ? only.name + title.slice(`${only.root}`.length) : undefined
+}
+
+function allLinks(): Link[] {
+  const all = names.value ?? []
+  const items = all.filter((entry) => !isShareLink(entry))
+  return all.filter(isShareLink).map((entry) => {
     const title = entry.name.slice(LINK_PREFIX.length)
-    const isOwn = paths.some((path) => isAtOrBelow(title, path))
-    if (!isOwn && !paths.some((path) => isAtOrBelow(path, title))) return []
-    return [{ type: 'link', id: entry.key, title, entry, mayEnd: isOwner.value, isShared: !isOwn }]
+    return { type: 'link', title, path: pathOfTitle(title, items), entry }
+  })
+}
+
+/** An item that has just been moved is no longer listed, so the title counts too. */
+const isInside = ({ title, path = title }: Link, folders: readonly string[]): boolean =>
+  folders.some((folder) => isAtOrBelow(path, folder))
+
+/** The links to these paths and into them. A path begins with its name. */
+export const linksInto = (paths: readonly string[]): Link[] =>
+  allLinks().filter((link) => isInside(link, paths))
+
+/** Those, the links to the folders around them, and the links whose content is unknown. */
+export function linksOf(paths: readonly string[]): Remnant[] {
+  return allLinks().flatMap((link): Remnant[] => {
+    const { path: shared, entry } = link
+    const isOwn = isInside(link, paths)
+    if (!isOwn && shared !== undefined && !paths.some((path) => isAtOrBelow(path, shared))) return []
+    return [{ ...link, id: entry.key, mayEnd: isOwner.value, isShared: !isOwn }]
   })
 }
 
@@ -73,11 +102,14 @@ function scheduleOf({ name, ref }: NameEntry): Remnant[] {
 /** A sentence for each kind that remains, each after a space. */
 export function remainderText(remnants: readonly Remnant[]): string {
   const states = remnants.flatMap((one) => (one.type === 'states' ? one.entries : [])).length
-  const links = remnants.filter(({ type }) => type === 'link').length
+  const links = remnants.filter((one) => one.type === 'link')
+  const unknown = links.filter(({ path }) => path === undefined).length
+  const known = links.length - unknown
   return [
     states > 0 && ` Still stored: ${counted(states, 'earlier state')}.`,
     remnants.some(({ type }) => type === 'schedule') && ' Its schedule still runs.',
-    links > 0 && ` Still shared by ${counted(links, 'link')}, which you can revoke under Access.`
+    known > 0 && ` Still shared by ${counted(known, 'link')}, which you can revoke under Access.`,
+    unknown > 0 && ` Access lists ${counted(unknown, 'link')} that may still share it.`
   ]
     .filter(Boolean)
     .join('')
@@ -107,34 +139,5 @@ export async function retitlePin(entry: NameEntry, name: string): Promise<void> 
   })
 }
 
-/**
- * Gives the links to a path, or into it, the titles of its new place. So it does for the name's `states`.
- * Resolves with a function that gives the links their titles back.
- */
-export async function followMove(
-  from: string,
-  to: string,
-  states: readonly NameEntry[] = []
-): Promise<() => Promise<void>> {
-  if (!isOwner.value) return async () => {}
-  await loadNames()
-  const links = linksOf([from, ...states.map(({ name }) => name)]).flatMap((one) =>
-    one.type === 'link' && !one.isShared ? one : []
-  )
-  try {
-    for (const { entry, title } of links) await retitlePin(entry, LINK_PREFIX + to + title.slice(from.length))
-    for (const state of states) await retitlePin(state, to + state.name.slice(from.length))
-  } catch (cause) {
-    const reason = sentence((cause as Error).message)
-    throw new Error(`It is now "${to}", but a link or state has not followed. ${reason}`, {
-      cause
-    })
-  }
-  return async () => {
-    await loadNames()
-    for (const { entry: former } of links) {
-      const entry = names.value?.find(({ root, name }) => root.equals(former.root) && name !== former.name)
-      if (entry !== undefined) await retitlePin(entry, former.name)
-    }
-  }
-}
+export const retitleLink = ({ entry }: Link, path: string): Promise<void> =>
+  retitlePin(entry, LINK_PREFIX + path)

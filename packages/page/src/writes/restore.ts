@@ -3,7 +3,7 @@ import { checkNotLost, NULL_VERSION, type ObjectVersion, sealRequest, type Trash
 import { counted, toRefName } from '@cairn/core'
 import { api, base64Of, bucketPath } from '../state/api.ts'
 import type { Cid } from '../state/listing.ts'
-import { loadNames, type NameEntry, names } from '../state/names.ts'
+import { trash as listedTrash, loadNames, type NameEntry, names } from '../state/names.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { checkParents, findFolder, openFolder } from './file-tree.ts'
 import { createEmptyFolder, fateOfReplaced, type LiveRef, readSeenName, replaceName } from './top-level.ts'
@@ -11,9 +11,13 @@ import { ask, described, goneError, preferTrash, type User, type Write } from '.
 
 /** Undoes a deletion, a move or a removal. */
 export function restoreEntry(entry: TrashEntry): Write {
-  return async (user) => ({
-    text: await (entry.action === 'remove' ? restoreNames : restoreFiles)(entry, user)
-  })
+  return async (user) => {
+    if (entry.action === 'remove') return { text: await restoreNames(entry, user) }
+    // Its folder may have been renamed meanwhile.
+    await loadNames()
+    const { name } = listedTrash.value.find(({ id }) => id === entry.id) ?? entry
+    return { text: await restoreFiles({ ...entry, name }, user) }
+  }
 }
 
 async function restoreNames(entry: TrashEntry, user: User): Promise<string> {

@@ -15,6 +15,8 @@ export const REPLACED_MAX = 3
 
 /** Metadata key of a name that was created as a bucket: its creation time, ms since 1970. */
 export const BUCKET_CREATED = 'created'
+/** Metadata key of a name that got its root other than by a put. Its value is `TIME PUT_TIME`. */
+export const REPLACED_MARK = 'root.replaced'
 
 export interface Replaced {
   /** Size of the old content, bytes. */
