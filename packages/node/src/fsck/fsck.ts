@@ -13,12 +13,11 @@ import { ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type Cluster, type ClusterDeps, clusterOf } from './cluster.ts'
 import { type EndClaimsDeps, endClaims } from './end-claims.ts'
-import { expiredNameFinder, type FindExpiredName } from './expired-names.ts'
 import { createLedger, type JoinedBlock, type Ledger } from './ledger.ts'
 import { enterNames, type LedgerWalkDeps, type WalkedName } from './ledger-walk.ts'
-import { type IsLostCreation, lostCreationFinder } from './lost-creations.ts'
 import { createTally, nameGaps, type Tally } from './report.ts'
 import { hasFsck } from './rpc.ts'
+import { type FindUnlistedName, unlistedNameFinder } from './unlisted-names.ts'
 
 export type FsckDeps = ClusterDeps & LedgerWalkDeps & RestoreClaimsDeps & EndClaimsDeps & Pick<Shell, 'home'>
 
@@ -36,8 +35,7 @@ interface Check {
   readonly cluster: Cluster
   readonly names: readonly WalkedName[]
   namesOf(claimant: string): readonly WalkedName[]
-  readonly findExpiredName: FindExpiredName
-  readonly isLostCreation: IsLostCreation
+  readonly findUnlistedName: FindUnlistedName
   readonly tally: Tally
   /** The claimants that a write or a collection was still using after the scan. */
   pending?: Set<string>
@@ -98,8 +96,7 @@ async function run(shell: FsckDeps, ledger: Ledger, options: FsckOptions): Promi
     cluster,
     names,
     namesOf,
-    findExpiredName: expiredNameFinder(shell, cluster),
-    isLostCreation: lostCreationFinder(shell, cluster),
+    findUnlistedName: unlistedNameFinder(shell, cluster),
     tally: createTally(),
     reclaimed: new Set()
   }
@@ -149,7 +146,7 @@ async function settle(check: Check, suspects: readonly JoinedBlock<WalkedName>[]
 
 /** Decides on the claims of refs that no node lists. */
 async function withUnlistedNames(
-  { shell, findExpiredName, isLostCreation }: Check,
+  { shell, findUnlistedName }: Check,
   findings: readonly Finding[]
 ): Promise<Finding[]> {
   const decided: Finding[] = []
@@ -158,12 +155,12 @@ async function withUnlistedNames(
       decided.push(finding)
       continue
     }
-    const name = await findExpiredName(finding.key, finding.claim)
-    if (name !== undefined) decided.push({ ...finding, type: 'leaked', name })
+    const unlisted = await findUnlistedName(finding.key, finding.claim)
+    if (unlisted?.type === 'expired') decided.push({ ...finding, type: 'leaked', name: unlisted.name })
     else if (shell.claimer.shared) decided.push(finding)
     // Among friends the names of other keys are not checked, and neither are the claims made for them. The
     // claims of a lost claim group may be all that protects the states of a backup.
-    else if (!finding.isReached && (await isLostCreation(finding.key, finding.claim)))
+    else if (unlisted?.type === 'failed-creation' && !finding.isReached)
       decided.push({ ...finding, type: 'leaked' })
   }
   return decided
@@ -188,7 +185,9 @@ function verdictOf(
   // A name with a lifetime loses its claims without a new record.
   const mayHaveReleased = name !== undefined && (name.state !== 'stable' || name.record.lifetimeMs > 0)
   if ('claim' in finding) {
-    if (finding.type === 'uncommitted' || mayHaveReleased || pending?.has(finding.claim.claimant))
+    // As in the sweep: the blocks of a fork are known only in part.
+    const isForked = name !== undefined && name.forks.length > 0
+    if (finding.type === 'uncommitted' || mayHaveReleased || isForked || pending?.has(finding.claim.claimant))
       return 'pending'
     return gaps.any ? 'unverified' : 'leaked'
   }

@@ -7,26 +7,33 @@ import { ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import { LOST, scopeOf, type Walk } from './name-check.ts'
 
-/** It skips a backup whose losses a recovery has reported, because its advice was to remove those states. */
+/**
+ * It skips the folders that the walk has already found complete. It also skips a backup whose losses a
+ * recovery has reported, because its advice was to remove those states.
+ */
 export async function checkLockedStates(
   walk: Walk,
   locks: Shell['locks'],
   names: readonly Retention[]
 ): Promise<void> {
   const { shell, set, scan, result } = walk
+  const locked = locks.of(ownKeyIds(shell))
+  if (locked.length === 0) return
   const pinned = new Set(
     names.flatMap(({ kind, record }) => (kind === 'pin' ? rootsOf(record) : [])).map(String)
   )
   const groups = names.filter(({ kind, damage }) => kind === 'claim-group' && damage === 'none')
-  for (const { root } of locks.of(ownKeyIds(shell))) {
+  for (const { root } of locked) {
     const group = groups.find(({ record }) => locks.isLocked(record.name, root))?.record
     if (group === undefined || pinned.has(`${root}`)) continue
     let isLost = false
-    for await (const blocks of scan.blocksBelow([root], scopeOf(shell, ++walk.generation, []))) {
+    for await (const blocks of scan.blocksBelow([root], scopeOf(shell, walk.generation, []))) {
       const missing = blocks.filter(({ held }) => !held)
       isLost ||= missing.length > 0
       result.lostBlocks += (await addNew(set, missing, ({ key }) => LOST + key)).length
     }
-    if (isLost) result.lost.push(lostLockOf(group, root))
+    if (!isLost) continue
+    result.lost.push(lostLockOf(group, root))
+    walk.generation++
   }
 }

@@ -32,8 +32,9 @@ export function findLosses(shell: NameWalkDeps, options: WalkOptions): Promise<W
     )
     const roots = sound.flatMap(({ record }) => rootsOf(record))
     let isAnyMissing = false
-    for await (const blocks of walk.scan.blocksBelow(roots, scopeOf(shell, 0, [])))
+    for await (const blocks of walk.scan.blocksBelow(roots, scopeOf(shell, walk.generation, [])))
       isAnyMissing ||= blocks.some(({ held }) => !held)
+    if (isAnyMissing) walk.generation++
     for (const { record } of isAnyMissing ? names : damaged) await checkName(walk, record)
   })
 }
@@ -57,7 +58,7 @@ export function walkOwnNames(
     const options = { signal, onGap, ...(isBackground && { pause: dutyCycle(signal) }) }
     const scan = createBlockScan(shell, set, options)
     const uncachedScan = createBlockScan({ ...shell, reads: shell.reads.uncached }, set, options)
-    const walk = { shell, set, scan, uncachedScan, result, generation: 1 }
+    const walk = { shell, set, scan, uncachedScan, result, generation: 0 }
     await visit(walk, names)
     await checkLockedStates(walk, shell.locks, names)
     return result

@@ -239,6 +239,26 @@ fsck(
 )
 
 fsck(
+  'a repair ends no claim of a name that has a fork',
+  scoped(async (use) => {
+    const node = use(await openNodes(1, { create: { replicas: 1 } })).at(0)
+    await putName(node, 'photos')
+    await assertConsistent(node)
+    await writeClaims(node, 'photos', blocksOf(1), true)
+    const { refs } = shellOf(node)
+    const { finalEntry } = refs
+    refs.finalEntry = async (id) => {
+      const entry = await finalEntry(id)
+      return entry?.best?.record.name === 'photos' ? { ...entry, forks: [entry.best] } : entry
+    }
+    const { leaked, repaired, pending } = await completeFsck(node, { repair: true })
+    assert.equal({ leaked, repaired, pending }, { leaked: 0, repaired: 0, pending: 1 })
+    refs.finalEntry = finalEntry
+    assert.is((await completeFsck(node, { repair: true })).repaired, 1)
+  })
+)
+
+fsck(
   'an open network refuses the check',
   scoped(async (use) => {
     const net = use(await openNodes(1, { create: { open: true, replicas: 1 } }))
