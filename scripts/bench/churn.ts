@@ -24,11 +24,11 @@ const { nodes, speed, seed, wait, short, drawn, days } = flagsOf({
 const churn = { nodes, speed, seed, ...(drawn && { days }) }
 const DAY_MS = 86_400_000
 
-const releaseAfterMs = short ? DEFAULTS.releaseShortMs : DEFAULTS.releaseAfterMs
+const trimAfterMs = short ? DEFAULTS.trimShortMs : DEFAULTS.trimAfterMs
 const record = new URL('servers.csv', import.meta.url)
 const steps = drawn ? drawChurn(churn) : hasten(readFileSync(record, 'utf8'), churn)
 const { outcome, blocks, put, foreseen } = playChurn(steps, churn, {
-  releaseAfterMs,
+  trimAfterMs,
   repairDelayMs: wait * 60_000
 })
 const { oracle, keeping } = foreseen

@@ -15,9 +15,9 @@ const RESPONSES = 'http.server.response.finish'
 const config = {
   collectGraceMs: 5_000,
   collectIntervalMs: 1_000,
-  releaseAfterMs: 1_000,
-  releaseIntervalMs: 1_000,
-  releaseRetryMs: 1_000,
+  trimAfterMs: 1_000,
+  trimIntervalMs: 1_000,
+  trimRetryMs: 1_000,
   probeIntervalMs: 2_000,
   probeTimeoutMs: 900,
   suspicionMinMs: 15_000,

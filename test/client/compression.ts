@@ -178,7 +178,7 @@ compression(
   withSite(1, async ({ connect }) => {
     const block = text(10_000, 1)
     await connect('local').client.put(block, BARE)
-    const sizeAt = 19 // after the header of the CAR and the mark of the frame
+    const sizeAt = 19 // after the header of the CAR and the tag of the frame
     const damages = [
       (body: Uint8Array) => body.fill(1, -40, -30),
       (body: Uint8Array) => body.fill(0x80, sizeAt, sizeAt + 1)

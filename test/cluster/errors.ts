@@ -41,7 +41,7 @@ async function assertMessage(args: readonly string[], { code, exit, hint = '' }:
   assert.match(person.stderr, `try: ${hint.split('\n')[0]}`)
 }
 
-const INVITE_MARK = '/cairn/'
+const INVITE_SEPARATOR = '/cairn/'
 const INVITE_VERSION = 1
 
 /** Builds an invite from its format: addresses, then version, network, secret and checksum in base64url. */
@@ -57,7 +57,7 @@ function inviteTo(
   ]
   const body = Buffer.concat(parts)
   const check = createHash('sha256').update(body).digest().subarray(0, 4)
-  return `${address}${INVITE_MARK}${Buffer.concat([body, check]).toString('base64url')}`
+  return `${address}${INVITE_SEPARATOR}${Buffer.concat([body, check]).toString('base64url')}`
 }
 
 async function occupied(use: (port: number) => Promise<void>): Promise<void> {

@@ -17,7 +17,7 @@
 
 /* The latest record. The first one has any objects. */
 byte sequence, horizon, objects;
-/* The objects of each earlier root that has not been swept. */
+/* The objects of each earlier root that has not been released. */
 byte released[RECORDS];
 /* A claim's rank is twice its sequence, plus one for a tombstone, which so wins a tie. */
 byte rank[2];
@@ -85,7 +85,7 @@ proctype upload(byte id) {
     journal[id] = at; journalled[id] = BLOCKS(BIT(object))
   };
   /* The claims arrive one by one. The uploader may crash or give up at any time, also after it has sent its
-     request, so that can be committed after the upload was swept. */
+     request, so that can be committed after the upload was released. */
   write(1, 2 * at);
   if
   :: atomic { abandoned[id] = true; goto done }
@@ -119,7 +119,7 @@ proctype collector() {
   :: atomic {
        if
        :: CHOOSE(root, 1, RECORDS - 1);
-#ifndef SWEEPS_ABOVE_HORIZON
+#ifndef RELEASES_ABOVE_HORIZON
           IF root > horizon THEN root = 0 FI;
 #endif
           blocks = BLOCKS(released[root])

@@ -82,7 +82,7 @@ const MORE_BUGS: Record<string, RegExp> = {
   'collector TOMBSTONES_AT_RECORD': /nothing_retained_is_collected/,
   'collector LOWERS_HORIZON RECORDS=4': /nothing_retained_is_collected/,
   'collector TRUSTS_STALE_INDEX': /nothing_retained_is_collected|everything_else_is_collected/,
-  'collector SWEEPS_ABOVE_HORIZON': /everything_else_is_collected/
+  'collector RELEASES_ABOVE_HORIZON': /everything_else_is_collected/
 }
 
 /** Generates, compiles and runs the verifier, and returns its output. Optimizing pays only for long runs. */

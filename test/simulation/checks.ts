@@ -31,7 +31,7 @@ function afterNight(): Oracle {
   const oracle = new Oracle([])
   const history = oracle.historyOf('key')
   history.confirm(versionOf('day'))
-  history.markReplicated()
+  history.recordReplicated()
   history.confirm(versionOf('night'))
   return oracle
 }

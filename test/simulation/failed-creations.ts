@@ -57,7 +57,7 @@ creations('a name that a read has not found stays absent, and its blocks are fre
     await a.cairn('put /photos --name photos', NO_QUORUM)
     b.setWriteError(undefined)
     await b.cairn('get photos --output /restored', { exit: 4 })
-    // The journal of the failed creation is swept after a day.
+    // The journal of the failed creation is released after a day.
     sim.jump(2 * DAY)
     await sim.sleep(30 * SECOND)
     await b.cairn('get photos --output /restored', { exit: 4 })

@@ -29,7 +29,7 @@ const OTHER_MESSAGE: Edit = {
 const EARLIER_RELEASE: readonly Edit[] = [
   WITHOUT_MARK,
   {
-    file: 'core/src/collector/sweep.ts',
+    file: 'core/src/collector/tombstone-walk.ts',
     find: 'RAW_CODEC && !retained.has(blockIdOf(key))',
     put: 'RAW_CODEC'
   },

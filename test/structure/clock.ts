@@ -99,7 +99,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   ],
   'the plausibility of the wall clock itself': ['backup/run/clock.ts', 'node/health/wall-clock.ts'],
   'schedules and ages that span restarts or sleep': [
-    'node/buckets/trash-sweep.ts',
+    'node/buckets/trash-expiry.ts',
     'node/locks/locks.ts',
     'node/locks/own-locks.ts',
     'node/locks/state.ts',
@@ -110,7 +110,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/sleep/publisher.ts',
     'node/sleep/state.ts',
     'node/sleep/uptime.ts',
-    'node/names/tree-cache-sweep.ts',
+    'node/names/tree-cache-eviction.ts',
     'store/cache-table.ts',
     'cli/commands/backup-problems.ts',
     'cli/commands/backup.ts',

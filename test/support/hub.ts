@@ -3,7 +3,7 @@
  * link's bandwidth. The test process has its own link to the router, which faults do not affect. Needs root,
  * iproute2 and nftables.
  */
-import { run, sweepSpaces } from './netns.ts'
+import { removeStaleSpaces, run } from './netns.ts'
 
 export interface Hub {
   /** The namespace of each machine, for `ip netns exec`, and its address. */
@@ -42,7 +42,7 @@ export async function hub(count: number, use: (hub: Hub) => Promise<void>): Prom
   })
   const outside = `ch${process.pid}-${made}`
   const inside = (name: string, ...command: string[]): void => run('ip', 'netns', 'exec', name, ...command)
-  sweepSpaces()
+  removeStaleSpaces()
   try {
     run('ip', 'netns', 'add', router)
     inside(router, 'sysctl', '-qw', 'net.ipv4.ip_forward=1')

@@ -53,7 +53,7 @@ function nameOf(k: number): string {
 }
 
 /** Deletes namespaces left by killed tests, and with them their links and routes. */
-export function sweepSpaces(): void {
+export function removeStaleSpaces(): void {
   for (const name of existsSync(NAMED) ? readdirSync(NAMED) : []) {
     const [, pid] = /^cairn-(\d+)-/.exec(name) ?? []
     if (pid === undefined || existsSync(`/proc/${pid}`)) continue
@@ -80,7 +80,7 @@ export async function spaces(use: (space: Space) => Promise<void>): Promise<void
     device: 'eth0',
     outerDevice: `cv${process.pid}-${k}`
   }
-  sweepSpaces()
+  removeStaleSpaces()
   try {
     run('ip', 'netns', 'add', name)
     run('ip', 'link', 'add', space.outerDevice, 'type', 'veth', 'peer', 'name', space.device, 'netns', name)

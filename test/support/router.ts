@@ -1,6 +1,6 @@
 /** Homes behind NAT routers on emulated lines, built from network namespaces that no packet leaves. */
 import { type Line, type Namespace, withSites } from '../../scripts/bench/sites/emulator.ts'
-import { run, sweepSpaces } from './netns.ts'
+import { removeStaleSpaces, run } from './netns.ts'
 
 /**
  * `resetting` refuses connections as OpenWrt does. `random` gives each connection an unpredictable port.
@@ -79,7 +79,7 @@ export async function withRouters(
     const site = { kind, router, home, externalIp: `${net}.2`, renumber }
     return site
   }
-  sweepSpaces()
+  removeStaleSpaces()
   const lines = [...kinds.map((_, i) => lineOf(`11.${i}.0.2`, i)), lineOf(OUTSIDE_IP, 0)]
   await withSites(lines, async (onLines) => {
     try {

@@ -199,7 +199,7 @@ for (const commit of sampleOf(['0c7e2c9b'], ['77e0b0e4', 'f15954a6', '0c7e2c9b']
       const release = await startRelease(world, commit, WITH_S3)
       const { home, nodes, sections, contents } = release
       const client = clientOf([nodes[0]])
-      // The entry may be overdue, but a node's first sweep comes long after this test's limit.
+      // The entry may be overdue, but a node's first expiry of trash comes long after this test's limit.
       const [entry] = await client.trash.list()
       assert.ok(entry)
       await client.trash.restore(entry)

@@ -18,7 +18,7 @@ import { auditDeadline, auditMember, auditTick } from './audits/audits.ts'
 import { recordRequested } from './audits/prover.ts'
 import type { BlockKey, PeerId } from './base/block.ts'
 import { recordAttendance } from './gc/attendance.ts'
-import { gcDeadline, gcForget, gcTick, isBeingReleased, onDiffering } from './gc/gc.ts'
+import { gcDeadline, gcForget, gcTick, isBeingTrimmed, onDiffering } from './gc/gc.ts'
 import { recordWork } from './membership/idle.ts'
 import { recordRequest } from './membership/isolation.ts'
 import { isOnline, type Member } from './membership/member.ts'
@@ -256,5 +256,5 @@ export function pendingHandoff(core: Core): Count {
 
 /** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
 export function isDeleting({ gc, rounds }: Core, key: BlockKey): boolean {
-  return isBeingReleased(gc, key) || rounds?.leaseExpiry.deleting.has(key) === true
+  return isBeingTrimmed(gc, key) || rounds?.leaseExpiry.deleting.has(key) === true
 }

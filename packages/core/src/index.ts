@@ -16,7 +16,7 @@ export {
 } from './admission/ledger.ts'
 export {
   credibleRefusal,
-  EXCLUDED_MARK,
+  EXCLUDED_PREFIX,
   type Exclusion,
   isLockedOut,
   mergeRosters,
@@ -54,7 +54,7 @@ export * from './base/codec.ts'
 export * from './base/config.ts'
 export * from './base/crypto.ts'
 export {
-  ASLEEP_MARK,
+  ASLEEP_PREFIX,
   CairnError,
   type CairnErrorOptions,
   type ErrorBody,
@@ -178,9 +178,9 @@ export {
   verdictOf,
   withhold
 } from './gc/mark.ts'
-export type { Copy } from './gc/release.ts'
 export { describeRetention, type Retention, treesOfRecord } from './gc/retention.ts'
 export type { TombstonedCopy } from './gc/tombstones.ts'
+export type { Copy } from './gc/trim.ts'
 export * from './locks/owner.ts'
 export * from './locks/statements.ts'
 export * from './locks/table.ts'
@@ -600,7 +600,7 @@ export { copyShortage, type MinCopies, minimumCopies, payloadHolders } from './t
 export { repairSources } from './transfer/repair-sources.ts'
 export type { FetchOutcome, Tried } from './transfer/want-list.ts'
 export type { SendOutcome, SettledBlock } from './transfer/write.ts'
-export { type Ack, FULL_MARK } from './transfer/write-quorum.ts'
+export { type Ack, FULL_PREFIX } from './transfer/write-quorum.ts'
 export { COPY_UNDER_WAY, isCopyUnderWay } from './transfer/write-state.ts'
 export type { Core, CoreAction, CoreEvent } from './types.ts'
 export {

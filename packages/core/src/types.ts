@@ -103,7 +103,7 @@ export type CoreAction =
 
 export interface CoreOptions
   extends Omit<MembershipOptions, 'config' | 'isPublic' | 'isVouched' | 'isOnRoster'> {
-  /** A unique id of this run, 16 hexadecimal digits. Release attempts are numbered within it. */
+  /** A unique id of this run, 16 hexadecimal digits. Trim attempts are numbered within it. */
   life: string
   config: Partial<Config>
   crypto: Crypto

@@ -9,7 +9,7 @@ import { blockKeyCodec } from './base/block.ts'
 import { type Codec, decode, encode, type Tagged, tagged, tagsOf, text, union } from './base/codec.ts'
 import type { GcMessage } from './gc/gc.ts'
 import { COLLECT_MESSAGES } from './gc/messages.ts'
-import { RELEASE_MESSAGES } from './gc/release.ts'
+import { TRIM_MESSAGES } from './gc/trim.ts'
 import { GOSSIP_CASES, GOSSIP_TAGS, type Gossip } from './membership/messages.ts'
 import { LEVEL_MESSAGES, type LevelMessage } from './membership/protocol-level.ts'
 import { HEAT_MESSAGES, type HeatMessage, MIRROR_MESSAGES, type MirrorMessage } from './mirrors/discovery.ts'
@@ -44,7 +44,7 @@ export type Message =
   | (GcMessage | RefMessage | AuditMessage | ScrubMessage | MirrorMessage | HeatMessage)
   | (SeatMessage | LevelMessage)
 
-const GC_MESSAGES = { ...RELEASE_MESSAGES, ...CLAIM_SYNC_MESSAGES, ...COLLECT_MESSAGES }
+const GC_MESSAGES = { ...TRIM_MESSAGES, ...CLAIM_SYNC_MESSAGES, ...COLLECT_MESSAGES }
 
 const MESSAGES = {
   ...COMPARE_MESSAGES,

@@ -69,7 +69,7 @@ const register = fc.record({ claimant: hex(33), sequence: varint, live: fc.boole
 const known = fc.record({ record: bytes(300), receipts: some(bytes(120)) })
 const entry = fc.record({ records: some(known) })
 const refAfter = fc.option(hex(32), { nil: undefined })
-const mark = { start: hex(8), count: varint }
+const counter = { start: hex(8), count: varint }
 const refMessages = {
   'ref-propose': fc.record({
     token: varint,
@@ -107,10 +107,10 @@ const refMessages = {
   }),
   'ref-next': fc.record({ after: hex(32) }),
   'ref-want': fc.record({ ids: some(hex(32)) }),
-  'ref-mark': fc.record({ history: some(fc.record(mark)), signature: bytes(64), isBehind: fc.boolean() }),
+  'ref-mark': fc.record({ history: some(fc.record(counter)), signature: bytes(64), isBehind: fc.boolean() }),
   'ref-marked': fc.record({
-    mark: fc.record(mark),
-    previous: fc.option(fc.record({ ...mark, signature: bytes(64) }), { nil: undefined })
+    counter: fc.record(counter),
+    previous: fc.option(fc.record({ ...counter, signature: bytes(64) }), { nil: undefined })
   }),
   'ref-list': fc.record({ token: varint, owner: fc.option(peerId, { nil: undefined }), after: refAfter }),
   'ref-list-others': fc.record({
@@ -177,7 +177,7 @@ const MESSAGES: { [K in Message['type']]: fc.Arbitrary<unknown> } = {
   marks: fc.record({
     round: varint,
     spans: some(fc.record({ from: slot, to: slot })),
-    marks: some(fc.record({ slot, replicas, mark: u32 })),
+    fingerprints: some(fc.record({ slot, replicas, bits: u32 })),
     all: fc.boolean()
   }),
   list: fc.record({
@@ -345,8 +345,8 @@ wire('the largest message of each kind fits', () => {
   const full = { slot: 65_535, replicas: 32, fingerprint: hash, blocks: most, bytes: most }
   const summaries = Array.from({ length: DATA_LIMITS.slotsPerMessage }, () => full)
   const spans = Array.from({ length: DATA_LIMITS.spansPerMessage }, () => ({ from: 65_535, to: 65_535 }))
-  const mark = { slot: 65_535, replicas: 32, mark: 2 ** 32 - 1 }
-  const marks = Array.from({ length: DATA_LIMITS.marksPerMessage }, () => mark)
+  const truncated = { slot: 65_535, replicas: 32, bits: 2 ** 32 - 1 }
+  const fingerprints = Array.from({ length: DATA_LIMITS.shortFingerprintsPerMessage }, () => truncated)
   const groups = Array.from({ length: DATA_LIMITS.groupsPerRound }, () => {
     return { group: 255, digests: new Uint8Array(128) }
   })
@@ -367,7 +367,7 @@ wire('the largest message of each kind fits', () => {
     { type: 'settled', summaries },
     { type: 'slots', round: most, spans, summaries, answer: true, complete: true },
     { type: 'parts', round: most, from: 65_535, groups },
-    { type: 'marks', round: most, spans, marks, all: true },
+    { type: 'marks', round: most, spans, fingerprints, all: true },
     { type: 'groups', round: most, digests: new Uint8Array(2_048) },
     { type: 'list', nonce: 0, slots: Array.from({ length: DATA_LIMITS.slotsListed }, () => requested) },
     {

@@ -3,7 +3,7 @@
 import { request } from 'node:http'
 import { zstdCompressSync } from 'node:zlib'
 import { type Block, type CarSection, COMPRESSED_CAR_TYPE, carOf, readCar } from '@cairn/blocks'
-import { ASLEEP_MARK, CairnError } from '@cairn/core'
+import { ASLEEP_PREFIX, CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { all, askBlocks, collect, during, errorOf, ID, send, someBlocks } from './support/served.ts'
@@ -161,7 +161,7 @@ blocks(
     const [here, asleep] = someBlocks(2, 1_000) as [Block, Block]
     await send(at, await collect(carOf([], [here])))
     const { get } = at.node
-    const error = new CairnError('NO_PROVIDER', `${ASLEEP_MARK}ann`, { hint: 'switch it on' })
+    const error = new CairnError('NO_PROVIDER', `${ASLEEP_PREFIX}ann`, { hint: 'switch it on' })
     at.node.get = (cid, options) => (asleep.cid.equals(cid) ? Promise.reject(error) : get(cid, options))
     const response = await fetch(`${at.url}/v1/blocks?skip=asleep`, {
       method: 'POST',

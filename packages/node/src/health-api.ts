@@ -12,7 +12,7 @@ import { connectivityOf } from './health/connectivity.ts'
 import { safetyOfDag } from './health/dag-status.ts'
 import { collectGarbage } from './health/gc.ts'
 import { withLocalFaults } from './health/local-faults.ts'
-import { withLossMarks } from './health/loss-marker.ts'
+import { withLossMarker } from './health/loss-marker.ts'
 import { selectNodes } from './health/node-selectors.ts'
 import { createSafetyReporter } from './health/status.ts'
 import { proofOf } from './health/storage-proofs.ts'
@@ -99,7 +99,7 @@ export function healthApi(
       const wanted = await wantedOf(shell, pins, root)
       return await proofOf(shell, root, { ...options, wanted })
     },
-    ...withLossMarks(shell, { disks: disk.disks, forget: (id) => forgetNode(shell, id) }, marker),
+    ...withLossMarker(shell, { disks: disk.disks, forget: (id) => forgetNode(shell, id) }, marker),
     scrub: disk.scrub,
     scrubNetwork: (options = {}) => shell.scrubs.run(options),
     gc: (options) =>

@@ -26,7 +26,7 @@ import { createBucketRefs } from './buckets/bucket-refs.ts'
 import { createTrashRefs } from './buckets/trash-refs.ts'
 import { isCollectorOf } from './claims/collector.ts'
 import { type ClaimGroupsDeps, createClaimGroups } from './names/claim-groups.ts'
-import { type ForkPinDeps, pinForkState } from './names/fork-pins.ts'
+import { type ForkPinDeps, pinDiscardedFork } from './names/fork-pins.ts'
 import { withLossScan } from './names/loss-scan.ts'
 import { applyForkedRemoval, mergePinFork, withPutsOfForks } from './names/pin-forks.ts'
 
@@ -109,7 +109,7 @@ async function mergeTrashEntry(shell: InternalForksDeps, fork: Fork): Promise<vo
   else {
     const { sequence, replicas } = fork
     const rest = { name: toRefName(entry.name), root: entry.root.bytes, sequence, replicas, lifetimeMs: 0 }
-    await pinForkState(shell, rest)
+    await pinDiscardedFork(shell, rest)
     shell.log('warn', `trash entry ${entry.id} has lost blocks; see the pin ${forkPinTerms(rest).name}`)
   }
 }

@@ -23,7 +23,7 @@ import { createLocks } from './locks/locks.ts'
 import { createNodeMirrors } from './names/mirrors.ts'
 import { createNodeRefs } from './names/refs.ts'
 import { createSiblingSearch } from './names/sibling-search.ts'
-import { startTreeCacheSweeps } from './names/tree-cache-sweep.ts'
+import { startTreeCacheEviction } from './names/tree-cache-eviction.ts'
 import type { BulkServer } from './net/bulk-server.ts'
 import { withQuotaGate } from './quota/gate.ts'
 import { createQuotas } from './quota/quotas.ts'
@@ -100,14 +100,17 @@ export function startShell(resources: OpenedResources, files: SubsystemFiles, op
   const locks = createLocks({ ...runtime, siblings, sleepers, quotas, reads, claims, refs }, files.locks)
   const marks = createMarks({ ...runtime, siblings, sleepers, quotas, uploads, reads, claims, refs, locks })
   const mirrors = createNodeMirrors({ ...runtime, reads, refs }, files.mirrors)
-  const stopTreeCacheSweeps = startTreeCacheSweeps({ ...runtime, siblings, reads, claims, refs }, treeCache)
+  const stopTreeCacheEviction = startTreeCacheEviction(
+    { ...runtime, siblings, reads, claims, refs },
+    treeCache
+  )
   const scrubs = createNetworkScrubs(runtime, scrub)
   const outside = createExternalAddresses(runtime, mayMapPorts)
 
   ending.add(() => withinLimit(treeCache.table.close()))
   ending.add(() => withinLimit(uploads.journal.close()))
   ending.add(async () => {
-    stopTreeCacheSweeps()
+    stopTreeCacheEviction()
     await started.stop()
     uploads.close(stoppedError())
     reads.close(stoppedError())

@@ -32,7 +32,7 @@ repair(
   'the replicas of a lost node are restored, and the loss is reported',
   scoped(async (use) => {
     // trim hinted-handoff replicas quickly: with surplus replicas, nothing would need repair
-    const config = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
+    const config = { trimAfterMs: 1_000, trimIntervalMs: 200, trimRetryMs: 1_000 }
     const net = use(await openNodes(5, { config }))
     const blocks = blocksOf(30)
     await uploadOn(net.at(0)).put(blocks)

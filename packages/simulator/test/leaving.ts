@@ -100,7 +100,7 @@ leaving('a leaving member does not confirm that it is staying', () => {
 })
 
 /** Garbage and surplus replicas are deleted at once, as during `gc --now`. */
-const EAGER_GC = { collectGraceMs: 500, collectIntervalMs: 250, releaseAfterMs: 0, releaseIntervalMs: 250 }
+const EAGER_GC = { collectGraceMs: 500, collectIntervalMs: 250, trimAfterMs: 0, trimIntervalMs: 250 }
 /** After this time without progress, a real node gives up. */
 const STALL_MS = 60_000
 /** The leaving member offers a block under an outdated factor, and a holder trims it before confirming. */

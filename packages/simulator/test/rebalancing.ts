@@ -37,7 +37,7 @@ const CLAIM_EVERY_MS = 150
 /** Half of a leaving member's timeout. Without concurrent claims, a handoff takes 5 s. */
 const LEFT_MS = 30_000
 
-const QUICK = { repairDelayMs: 5_000, releaseAfterMs: 20_000 }
+const QUICK = { repairDelayMs: 5_000, trimAfterMs: 20_000 }
 
 /** Ten members with blocks at N = 3. The `extra` nodes are up but have not joined. */
 function tenWith(seed: number, extra = 0): { ten: Cluster; keys: BlockKey[]; done: Put } {
@@ -155,7 +155,7 @@ moves('raising N moves only the added replicas, and lowering it moves none', () 
   judge('five copies in place of three', pinAgain(5))
   assert.equal(pinAgain(3), { least: 0, copies: 0 })
   const isThree = () => keys.every((key) => copiesOf(ten, key).length === 3)
-  assert.ok(runUntil(ten, LIMIT_MS, isThree, 1_000) !== undefined, 'the surplus replicas are released')
+  assert.ok(runUntil(ten, LIMIT_MS, isThree, 1_000) !== undefined, 'the surplus replicas are trimmed')
 })
 
 moves.run()

@@ -22,14 +22,14 @@ export interface CacheEntry {
   readonly key: BlockKey
   /** The bytes that the block takes in the table. */
   readonly size: number
-  /** Consecutive sweeps that have found no use for the block. */
+  /** Consecutive eviction passes that have found no use for the block. */
   readonly misses: number
 }
 
 export interface CacheTotals {
   readonly bytes: number
-  /** The time of the last sweep, or of the table's creation. */
-  readonly sweptMs: number
+  /** The time of the last eviction pass, or of the table's creation. */
+  readonly evictedMs: number
 }
 
 export interface CacheChange {
@@ -37,7 +37,7 @@ export interface CacheChange {
   readonly add?: ReadonlyMap<BlockKey, Uint8Array>
   readonly update?: readonly CacheEntry[]
   readonly remove?: readonly BlockKey[]
-  readonly sweptMs?: number
+  readonly evictedMs?: number
   readonly sync?: boolean
 }
 
@@ -117,7 +117,7 @@ async function openLevel(directory: string): Promise<Level> {
   await level.open()
   try {
     if ((await level.keys({ limit: 1 }).all()).length === 0)
-      await level.put(TOTALS, encodeTotals({ bytes: 0, sweptMs: Date.now() }))
+      await level.put(TOTALS, encodeTotals({ bytes: 0, evictedMs: Date.now() }))
     await readTotals(level)
     return level
   } catch (error) {
@@ -147,7 +147,7 @@ async function write(level: Level, change: CacheChange): Promise<void> {
   for (const [i, entry] of update.entries())
     if (stillCached[i]) batch.put(ENTRY + entry.key, encodeEntry(entry))
   for (const key of remove) batch.del(BLOCK + key).del(ENTRY + key)
-  batch.put(TOTALS, encodeTotals({ bytes, sweptMs: change.sweptMs ?? totals.sweptMs }))
+  batch.put(TOTALS, encodeTotals({ bytes, evictedMs: change.evictedMs ?? totals.evictedMs }))
   await batch.write({ sync })
 }
 
@@ -160,12 +160,12 @@ async function readEntries(level: Level, keys: readonly BlockKey[]): Promise<(Ca
 async function readTotals(level: Level): Promise<CacheTotals> {
   const value = await level.get(TOTALS)
   if (value?.length !== TOTALS_BYTES || value[0] !== VERSION) throw damaged()
-  return { bytes: Number(value.readBigInt64BE(1)), sweptMs: Number(value.readBigInt64BE(9)) }
+  return { bytes: Number(value.readBigInt64BE(1)), evictedMs: Number(value.readBigInt64BE(9)) }
 }
 
-function encodeTotals({ bytes, sweptMs }: CacheTotals): Buffer {
+function encodeTotals({ bytes, evictedMs }: CacheTotals): Buffer {
   const value = Buffer.alloc(TOTALS_BYTES, VERSION)
-  value.writeBigInt64BE(BigInt(Math.floor(sweptMs)), value.writeBigInt64BE(BigInt(bytes), 1))
+  value.writeBigInt64BE(BigInt(Math.floor(evictedMs)), value.writeBigInt64BE(BigInt(bytes), 1))
   return value
 }
 

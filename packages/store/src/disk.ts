@@ -57,7 +57,7 @@ import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './maint
 import { reclaimableBytesOf } from './maintenance/compact.ts'
 import { Conversion } from './maintenance/conversion.ts'
 import { DELETE_OPS, deleteOrphans } from './maintenance/orphans.ts'
-import { inUseMark, type Recovered, rebuildMark } from './maintenance/recover.ts'
+import { inUsePath, type Recovered, rebuildFlagPath } from './maintenance/recover.ts'
 import type { ScrubReport } from './maintenance/scrub.ts'
 import { unite } from './memory/ledger.ts'
 import type { Files } from './segments/files.ts'
@@ -178,7 +178,7 @@ export class DiskStore implements Volume {
     this.#catalog.lose()
     this.#writer.end(error)
     this.#segments.clear()
-    this.#changes.markAll()
+    this.#changes.flagAll()
   }
 
   async start({ orphans, losses }: Recovered): Promise<void> {
@@ -454,7 +454,7 @@ export class DiskStore implements Volume {
       await this.#files.watchdog.watch(this.#catalog.close().then(() => this.#files.close()))
     }
     // Removing the marker lets the next open skip the index check.
-    await this.#files.watchdog.watch(rm(inUseMark(this.#directory), { force: true })).catch(() => undefined)
+    await this.#files.watchdog.watch(rm(inUsePath(this.#directory), { force: true })).catch(() => undefined)
   }
 
   #usable(): void {
@@ -476,7 +476,7 @@ export class DiskStore implements Volume {
     for (let cause: unknown = error; isError(cause); cause = cause.cause) {
       if (!CairnError.is(cause, 'STORE_DAMAGED')) continue
       // if it fails, the next call tries again
-      writeFile(rebuildMark(this.#directory), '').catch(() => undefined)
+      writeFile(rebuildFlagPath(this.#directory), '').catch(() => undefined)
     }
     return error
   }

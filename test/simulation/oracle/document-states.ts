@@ -96,7 +96,7 @@ export class DocumentStates {
   }
 
   /** The state no longer has those paths, so a restore must not delete what may be their only copy. */
-  markRewritten(state: DocumentState, isPurged: (path: string) => boolean): void {
+  recordRewritten(state: DocumentState, isPurged: (path: string) => boolean): void {
     const { content, coverage } = state
     const optionalFiles = filesWhere(content.optionalFiles ?? {}, (path) => !isPurged(path))
     state.content = { ...content, optionalFiles }

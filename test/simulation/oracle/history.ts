@@ -89,10 +89,10 @@ export class History {
 
   settle(): void {
     this.#unacknowledged.clear()
-    this.markReplicated()
+    this.recordReplicated()
   }
 
-  markReplicated(): void {
+  recordReplicated(): void {
     this.#sinceReplicated = [this.#current]
   }
 }

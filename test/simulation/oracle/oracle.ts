@@ -84,7 +84,7 @@ export class Oracle {
     this.checkUpload(target, version, promised)
     // The root of a bucket is not known here, so only a folder is known to be whole.
     const isWhole = promised === this.historyOf(target).replicas && version.content?.root !== undefined
-    if (isWhole && this.#split === undefined) this.historyOf(target).markReplicated()
+    if (isWhole && this.#split === undefined) this.historyOf(target).recordReplicated()
   }
 
   /**
@@ -191,7 +191,7 @@ export class Oracle {
   }
 
   /** Call once everything has been read and has all its copies. No earlier write can take effect any more. */
-  markAllReplicated(): void {
+  recordAllReplicated(): void {
     for (const history of this.histories.values()) history.settle()
     this.losses = 0
     this.#split = undefined

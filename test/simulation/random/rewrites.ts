@@ -37,7 +37,7 @@ export async function rewriteDocuments(writer: Writer): Promise<void> {
   )
   if (exit === 0) documents.purge = 'left out'
   for (const state of exit === 0 && isEverybodyOn(run) ? affected : replaced)
-    documents.markRewritten(state, isPurged)
+    documents.recordRewritten(state, isPurged)
   for (const state of documents.states) {
     const [root, ...others] = rootsOf(state)
     if (root === undefined || others.length > 0) continue

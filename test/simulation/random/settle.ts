@@ -178,7 +178,7 @@ export async function untilReplicated(run: Run, host: Host): Promise<void> {
   oracle.checkHealthy(host, network.replicas)
   await untilCopiesRest(run)
   await checkListings(run, host)
-  oracle.markAllReplicated()
+  oracle.recordAllReplicated()
   run.isCalm = true
   run.isSteady = true
 }

@@ -1,7 +1,7 @@
 /**
  * Search for the next key that lifecycle rules may expire. It remembers the earliest expiry below each tree
  * node by CID, so a later search reads only the nodes that have changed or have something due. It only lets a
- * sweep skip keys: the sweep still judges each version itself.
+ * pass skip keys: the pass still judges each version itself.
  */
 import { createLru, omitUndefined, toHex, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'

@@ -1,5 +1,5 @@
 /**
- * Lifecycle decisions: when a version expires, and the time that a sweep compares with. Every delete
+ * Lifecycle decisions: when a version expires, and the time that a pass compares with. Every delete
  * that they ask for is conditional on the version that was evaluated.
  */
 import type { AgreedTime } from '@cairn/core'
@@ -9,16 +9,16 @@ import type { StoredObject } from './object.ts'
 import { decodeSettings, type LifecycleRule, SETTINGS_KEY } from './settings.ts'
 import { type BucketView, fingerprintOf, type ObjectVersion } from './versions.ts'
 
-/** The entry of the last sweep. Its time is the bucket's own clock, which one wrong node cannot move. */
+/** The entry of the last pass. Its time is the bucket's own clock, which one wrong node cannot move. */
 export const LIFECYCLE_KEY = `${HIDDEN}lifecycle`
 /** Metadata key of the ref of a bucket with rules. Other buckets are passed over without being read. */
 export const LIFECYCLE_MARK = 'bucket.lifecycle'
-/** Interval at which each node looks for buckets to sweep, ms. */
-export const LIFECYCLE_SWEEP_MS = 3_600_000
-/** A sweep this soon after the last one is left to the node that made that one, ms. */
-const SWEEP_GAP_MIN_MS = 0.9 * LIFECYCLE_SWEEP_MS
-/** How far a sweep follows a clock that no other node confirms, ms. Downtime is caught up at this pace. */
-const UNCONFIRMED_STEP_MS = 4 * LIFECYCLE_SWEEP_MS
+/** Interval at which each node looks for buckets that are due a pass, ms. */
+export const LIFECYCLE_PASS_MS = 3_600_000
+/** A pass this soon after the last one is left to the node that made that one, ms. */
+const PASS_GAP_MIN_MS = 0.9 * LIFECYCLE_PASS_MS
+/** How far a pass follows a clock that no other node confirms, ms. Downtime is caught up at this pace. */
+const UNCONFIRMED_STEP_MS = 4 * LIFECYCLE_PASS_MS
 const DAY_MS = 86_400_000
 
 type LifecycleObject = Pick<StoredObject, 'key' | 'size' | 'tags' | 'modifiedMs' | 'deleteMarker'>
@@ -150,7 +150,7 @@ export function expiringPrefix(rules: readonly LifecycleRule[]): string | undefi
 
 /**
  * The earliest date of a new version, so that a slow clock cannot make it look old enough to expire: that of
- * the last sweep, or before the first one that of the rules.
+ * the last pass, or before the first one that of the rules.
  */
 export async function dateFloorOf(view: Pick<BucketView, 'get'>): Promise<number> {
   const settings = await view.get(SETTINGS_KEY)
@@ -168,29 +168,29 @@ export function withDateFloor<T extends ObjectChange & { imported?: boolean }>(
   return { ...change, object: { ...object, modifiedMs: floorMs } }
 }
 
-export interface SweepTimes {
+export interface PassTimes {
   /** The bucket's new clock. New objects are never older, whatever the clock of their node says. */
   readonly clockMs: number
-  /** The time at which versions are evaluated. It lags by one sweep, as the times of such objects may. */
+  /** The time at which versions are evaluated. It lags by one pass, as the times of such objects may. */
   readonly judgeMs: number
 }
 
 /**
- * Undefined if the last sweep is too recent.
+ * Undefined if the last pass is too recent.
  * @param stored the times of the lifecycle entry and of the settings
  * @param isConfirmed whether the time comes from more than one trusted node
  */
-export function nextSweep(
+export function nextLifecyclePass(
   stored: { clockMs: number | undefined; settingsMs: number },
   time: AgreedTime,
   isConfirmed: boolean
-): SweepTimes | undefined {
+): PassTimes | undefined {
   // The clock starts when the rules are set, also after a long time without rules.
   const setMs = Math.min(stored.settingsMs, time.earliestMs)
   const lastMs = stored.clockMs !== undefined && stored.clockMs > setMs - DAY_MS ? stored.clockMs : setMs
   const stepMs = isConfirmed ? Number.POSITIVE_INFINITY : UNCONFIRMED_STEP_MS
   const agreedMs = Math.min(Math.max(lastMs, time.earliestMs), time.latestMs)
   const clockMs = Math.min(Math.max(lastMs - stepMs, agreedMs), lastMs + stepMs)
-  if (Math.abs(clockMs - lastMs) < SWEEP_GAP_MIN_MS) return undefined
+  if (Math.abs(clockMs - lastMs) < PASS_GAP_MIN_MS) return undefined
   return { clockMs, judgeMs: Math.min(lastMs, time.earliestMs) }
 }

@@ -20,8 +20,8 @@ export interface FormatSumOptions {
 /** One line, without its line break. A name with a line break or a backslash is escaped as coreutils does. */
 export function formatSum({ path, name, hex }: Sum, { tag = false }: FormatSumOptions = {}): string {
   const escaped = ESCAPED.test(path) ? path.replace(/[\\\n\r]/g, (char) => ESCAPES[char] as string) : path
-  const mark = escaped === path ? '' : '\\'
-  return tag ? `${mark}${TAGS[name]} (${escaped}) = ${hex}` : `${mark}${hex}  ${escaped}`
+  const prefix = escaped === path ? '' : '\\'
+  return tag ? `${prefix}${TAGS[name]} (${escaped}) = ${hex}` : `${prefix}${hex}  ${escaped}`
 }
 
 const ESCAPED = /[\\\n\r]/

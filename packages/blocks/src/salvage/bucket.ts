@@ -102,7 +102,7 @@ export async function salvageBucket(
     ...recorded.map((range) => ({ key: encodeRange(range).key })),
     ...remaining.map(encodeRange)
   ])
-  await write(state, markObjects(state, remaining))
+  await write(state, flagObjects(state, remaining))
   if (!state.tree.equals(tree) || found.length > 0) await recount(state)
   return { root: state.tree, nodes: draft.nodes, marks, losses: state.losses, isNew: state.isNew }
 }
@@ -189,7 +189,7 @@ function describeRange({ from, to, outdated, revertedToMs }: LostRange): LostKey
 }
 
 /** Sets or clears the `lost` flag of each object, and drops the records of deletions outside all ranges. */
-async function* markObjects(
+async function* flagObjects(
   state: Salvage,
   ranges: readonly LostRange[]
 ): AsyncGenerator<ObjectChange, void> {

@@ -33,7 +33,7 @@ const V2_HEADER_BYTES = 40
 const V2_PRAGMA_BYTES = 1 + V2_PRAGMA.length
 
 export const COMPRESSED_CAR_TYPE = 'application/vnd.cairn.compressed-car'
-const FRAME_MARK = 0
+const FRAME_TAG = 0
 
 export interface CarSection extends Block {
   /** If present, `bytes` is a zstd frame, and this is the size of the block in it. */
@@ -52,7 +52,7 @@ export async function* carOf(
   let parts: Uint8Array[] = [varintBytes(header.length), header]
   let buffered = header.length
   for await (const { cid, bytes, uncompressedSize, flush } of blocks) {
-    if (uncompressedSize !== undefined) parts.push(Uint8Array.of(FRAME_MARK), varintBytes(uncompressedSize))
+    if (uncompressedSize !== undefined) parts.push(Uint8Array.of(FRAME_TAG), varintBytes(uncompressedSize))
     const prefix = [varintBytes(cid.bytes.length + bytes.length), cid.bytes]
     parts.push(...prefix)
     buffered += cid.bytes.length
@@ -129,7 +129,7 @@ async function* sections(
 ): AsyncGenerator<CarSection, void> {
   try {
     while (!(await input.isAtEnd())) {
-      const size = compressed && input.skipIf(FRAME_MARK) ? await input.varint() : undefined
+      const size = compressed && input.skipIf(FRAME_TAG) ? await input.varint() : undefined
       const block = input.bufferedBlock() ?? (await nextBlock(input))
       if (block.cid.multihash.code !== HASHES['sha2-256']) await loadHashOf(block.cid)
       if (size === undefined) verify(block.cid, block.bytes)

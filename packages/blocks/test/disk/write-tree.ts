@@ -12,7 +12,7 @@ import {
   writeFile
 } from 'node:fs/promises'
 import { join } from 'node:path'
-import { ASLEEP_MARK, CairnError, pick, seeded } from '@cairn/core'
+import { ASLEEP_PREFIX, CairnError, pick, seeded } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -425,7 +425,10 @@ bothWays(
       let rounds = 0
       const getBlock = async (cid: CID): Promise<Uint8Array> => {
         if (!cid.equals(root.cid) && holderOf(cid) !== rounds % 3)
-          throw new CairnError('NO_PROVIDER', `no node could provide ${cid}: ${ASLEEP_MARK}m${holderOf(cid)}`)
+          throw new CairnError(
+            'NO_PROVIDER',
+            `no node could provide ${cid}: ${ASLEEP_PREFIX}m${holderOf(cid)}`
+          )
         if (cid.code === CODECS.raw) leaves.push(`${cid}`)
         return await blocks.get(cid)
       }

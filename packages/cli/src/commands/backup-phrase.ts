@@ -6,7 +6,7 @@
 import { createInterface } from 'node:readline/promises'
 import { encrypts } from '@cairn/backup/internal'
 import { CairnError, isError, isPersonal } from '@cairn/core'
-import { isPhraseConfirmed, isPhraseUnseen, markPhraseSeen, ownSecret } from '../session/secret.ts'
+import { isPhraseConfirmed, isPhraseUnseen, ownSecret, recordPhraseSeen } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { phraseText } from './key-phrase.ts'
 
@@ -88,7 +88,7 @@ async function askForPhrase({ home, out, signal }: PhraseDeps, prompt: string): 
     outcome = 'unconfirmed'
     const { phraseOf } = await import('@cairn/client')
     if (!(await isTypedBack(phraseOf((await ownSecret(home)).secret), ask))) return outcome
-    await markPhraseSeen(home)
+    await recordPhraseSeen(home)
     return 'confirmed'
   } catch (error) {
     signal.throwIfAborted()

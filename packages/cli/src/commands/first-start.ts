@@ -22,7 +22,7 @@ import { isPortFree, portIn, publicAddress } from '../session/addresses.ts'
 import { findTargets } from '../session/home.ts'
 import { clientOf } from '../session/host.ts'
 import { hasOwnData } from '../session/own-data.ts'
-import { markPhraseSeen, newSecret, readSecret, removeSecret, writeSecret } from '../session/secret.ts'
+import { newSecret, readSecret, recordPhraseSeen, removeSecret, writeSecret } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
 import { installAutostart } from './autostart.ts'
 import { renewAfterRecovery } from './key-leases.ts'
@@ -118,7 +118,7 @@ async function startNode({ home, signal }: Session, { args, stdin, secret }: Sta
     if (!hadSecret && !mayStillJoin && !(await hasNetwork(home))) await removeSecret(home)
     throw error
   }
-  await markPhraseSeen(home)
+  await recordPhraseSeen(home)
 }
 
 /** The node runs by now, so a failure is only a warning. */

@@ -8,7 +8,7 @@ import type { Command } from 'commander'
 import { localTargets } from '../session/home.ts'
 import { keyNames, readSeed } from '../session/keys.ts'
 import { isKeyUnused } from '../session/own-data.ts'
-import { exchangeSecret, markPhraseSeen, ownSecret, writeSecret } from '../session/secret.ts'
+import { exchangeSecret, ownSecret, recordPhraseSeen, writeSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { depositKey, renewAfterRecovery } from './key-leases.ts'
 
@@ -52,7 +52,7 @@ async function showPhrase(session: Session): Promise<void> {
   const { secret } = await ownSecret(home)
   const phrase = phraseOf(secret)
   out.result({ phrase, secret: Buffer.from(secret).toString('hex') }, () => phraseText(phrase))
-  await markPhraseSeen(home)
+  await recordPhraseSeen(home)
   out.info('Write these words down in order. Anyone who has them can read your encrypted data.')
   await depositKey(session)
   const others = await foreignKeys(home, secret)
@@ -82,7 +82,7 @@ async function recover(session: Session, from: string): Promise<number> {
     if (!CairnError.is(error, 'FILE_EXISTS') || !(await mayExchangeKey(session))) throw error
     out.info(`The earlier key opens none of your data. It is now in ${await exchangeSecret(home, secret)}.`)
   })
-  await markPhraseSeen(home)
+  await recordPhraseSeen(home)
   out.result({ recovered: true }, () => 'Key restored.')
   out.info('List your data with cairn ls. Restore each signing key with cairn key new NAME.')
   return await renewAfterRecovery(session.renewed())

@@ -6,7 +6,7 @@ import { quoted } from '../output/format.ts'
 import { during } from '../output/progress.ts'
 import { confirm } from '../session/confirm.ts'
 import { localTargets, readRunning } from '../session/home.ts'
-import { markPhraseSeen, ownSecret, readSecret, writeSecret } from '../session/secret.ts'
+import { ownSecret, readSecret, recordPhraseSeen, writeSecret } from '../session/secret.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { phraseText, readPhrase } from './key-phrase.ts'
 import { stopNode } from './stop.ts'
@@ -50,7 +50,7 @@ async function replace(session: Session, from: string | undefined, command: Comm
   if (newSecret !== undefined) await writeSecret(home, newSecret)
   const phrase = phraseOf((await ownSecret(home)).secret)
   out.result({ replaced: true, phrase, retired }, () => (newSecret ? 'Keys replaced.' : phraseText(phrase)))
-  await markPhraseSeen(home)
+  await recordPhraseSeen(home)
   if (newSecret === undefined) out.info('This is your new recovery phrase. Write these words down in order.')
   out.info(`To print the old phrase: cairn key phrase --home ${quoted(retired)}`)
   if (wasRunning)

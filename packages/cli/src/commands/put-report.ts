@@ -3,7 +3,7 @@
 import { basename, resolve } from 'node:path'
 import { type MetadataOptions, metadataOptions, type Sources, type Uploaded } from '@cairn/backup/internal'
 import type { PutResult } from '@cairn/client'
-import { EXCLUDED_MARK, omitUndefined } from '@cairn/core'
+import { EXCLUDED_PREFIX, omitUndefined } from '@cairn/core'
 import { duration, plural, quoted, rate, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
@@ -104,8 +104,8 @@ function resultLine(out: Output, result: PutResult, name: string | undefined): s
 
 function shortText({ replicas, wanted, short }: PutResult, ack: string): string {
   const excluded = short
-    .find(({ reason }) => reason.startsWith(EXCLUDED_MARK))
-    ?.reason.slice(EXCLUDED_MARK.length)
+    .find(({ reason }) => reason.startsWith(EXCLUDED_PREFIX))
+    ?.reason.slice(EXCLUDED_PREFIX.length)
   if (excluded !== undefined) return `stored with only ${replicas} of ${wanted} copies: ${safe(excluded)}`
   if (ack !== 'all')
     return `${replicas} of ${wanted} copies confirmed (--ack ${ack}); the rest follow in the background`

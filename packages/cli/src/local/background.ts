@@ -21,9 +21,9 @@ const READY_MS = 120_000
 const TAIL_LINES = 6
 
 /** Marks the detached process, whose arguments also include `-d`. */
-const MARK = 'CAIRN_DETACHED'
+const DETACHED_VARIABLE = 'CAIRN_DETACHED'
 
-export const isDetached = (): boolean => process.env[MARK] === '1'
+export const isDetached = (): boolean => process.env[DETACHED_VARIABLE] === '1'
 
 export interface Started extends Running {
   log: string
@@ -61,7 +61,7 @@ export async function startDetached(
   const child = spawn(own.command, [...own.args, ...args], {
     detached: true,
     stdio: [stdin === undefined ? 'ignore' : 'pipe', log.fd, log.fd],
-    env: { ...process.env, [MARK]: '1', CAIRN_LOG_FILE: path }
+    env: { ...process.env, [DETACHED_VARIABLE]: '1', CAIRN_LOG_FILE: path }
   })
   child.stdin?.on('error', () => {}) // an early exit is reported below
   child.stdin?.end(stdin)

@@ -22,7 +22,7 @@ const DNS_MS = 3_000
 /** The most addresses in one invite. */
 const ADDRESSES_MAX = 8
 /** The marker before an invite's last component, and that component's maximum length (private networks). */
-const END_MARK = '/cairn/'
+const INVITE_SEPARATOR = '/cairn/'
 const END_CHARS_MAX = 94
 /** A part of every invite and multiaddr. */
 const MULTIADDR = /\/(p2p|ip4|ip6|dns[46]?)\//
@@ -131,8 +131,8 @@ export async function findNetwork(input: string, locations: SearchLocations): Pr
 /** Extracts the invite from pasted text, which may include the next line that `cairn invite` printed. */
 export async function inviteIn(text: string): Promise<string> {
   const joined = parseJoin(text)
-  const end = joined.indexOf(END_MARK) + END_MARK.length
-  if (end < END_MARK.length) return joined
+  const end = joined.indexOf(INVITE_SEPARATOR) + INVITE_SEPARATOR.length
+  if (end < INVITE_SEPARATOR.length) return joined
   const { parseInvite } = await import('@cairn/node')
   for (let length = Math.min(joined.length, end + END_CHARS_MAX); length > end; length--) {
     try {
@@ -214,8 +214,8 @@ async function askDns(name: string, dns: Txt): Promise<Named> {
     })
   })
   const texts = records.map((parts) => parts.join('').trim())
-  const after = (mark: string) =>
-    texts.flatMap((text) => (text.startsWith(mark) ? [text.slice(mark.length)] : []))
+  const after = (prefix: string) =>
+    texts.flatMap((text) => (text.startsWith(prefix) ? [text.slice(prefix.length)] : []))
   const members = after(ADDRESS).slice(0, MEMBERS_MAX)
   const networks = new Set(after(NETWORK).filter((id) => ID.test(id)))
   if (members.length === 0) throw new CairnError('BAD_INVITE', `${by} lists no nodes`)

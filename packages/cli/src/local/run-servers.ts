@@ -120,7 +120,7 @@ export async function runServers(
       onRequest: log?.add,
       trustedProxies: plan.trustedProxy,
       onBug,
-      onSweep: (text: string) => out.warn(safeProse(text))
+      onUploadAborted: (text: string) => out.warn(safeProse(text))
     })
     const staleReads = plan.s3StaleReads === true
     const s3 = await runS3(node, { ...secure, ...details, encrypt, domains, staleReads }, provisioning)

@@ -3,7 +3,7 @@ import { type Context, redate, removeDamagedRecords } from '@cairn/backup/intern
 import { phraseOf } from '@cairn/client'
 import type { LocalCallTable } from '@cairn/gateway/local'
 import { openHost } from '../session/host.ts'
-import { isPhraseUnseen, markPhraseSeen, ownSecret } from '../session/secret.ts'
+import { isPhraseUnseen, ownSecret, recordPhraseSeen } from '../session/secret.ts'
 import { correctionCalls, type Restart } from './corrections.ts'
 import { defaultDestination } from './destination.ts'
 import { listFolders } from './folders.ts'
@@ -50,7 +50,7 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
       const { secret } = await ownSecret(home)
       return (await isPhraseUnseen(home)) ? { phrase: phraseOf(secret) } : {}
     },
-    'confirm-phrase': () => markPhraseSeen(home),
+    'confirm-phrase': () => recordPhraseSeen(home),
     activity: async () => ({ ...(await listSchedules(options, measure)), restores: restores.list() }),
     schedule: (plan) => saveSchedule(options, plan),
     unschedule: ({ name }) => unschedule(options, name),

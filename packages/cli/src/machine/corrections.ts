@@ -14,7 +14,7 @@ import { isLoopbackOnly, isPortFree, portIn, publicAddress } from '../session/ad
 import { keyIds } from '../session/keys.ts'
 import { isKeyUnused } from '../session/own-data.ts'
 import { parseListen } from '../session/parse.ts'
-import { exchangeSecret, markPhraseSeen, readSecret, writeSecret } from '../session/secret.ts'
+import { exchangeSecret, readSecret, recordPhraseSeen, writeSecret } from '../session/secret.ts'
 import { readSettings, SETTINGS_FILE } from '../session/settings.ts'
 
 export type Reconfiguration = Pick<NodeOptions, 'name' | 'capacity' | 'listen' | 'advertise'>
@@ -50,7 +50,7 @@ export function correctionCalls({ home, contextOf, restart }: Options): Calls {
         }
         await exchangeSecret(home, secret)
       })
-      await markPhraseSeen(home)
+      await recordPhraseSeen(home)
       const client = await clientOf(signal)
       if (!isPersonal((await client.node()).network)) return { isComplete: true }
       const { failed } = await client.renewLeases({ keys: await keyIds(home), signal })

@@ -1,6 +1,6 @@
 /**
  * The proof of local authority is a file in the data directory, which no route writes. `cairn open` marks a
- * sign-in code with such a file, and the node exchanges the mark for a browser's local key. The files are
+ * sign-in code with such a file, and the node exchanges the marker for a browser's local key. The files are
  * empty: their names are hashes, and their modification times decide when they expire.
  */
 import { createHash, randomBytes } from 'node:crypto'
@@ -12,13 +12,13 @@ import { clusterHomes, readRunning } from './home.ts'
 
 /** The lifetime of a local key, ms: that of a sign-in. */
 const KEY_MS = 30 * 86_400_000
-/** The most marks and keys. The oldest are removed. */
+/** The most markers and keys. The oldest are removed. */
 const FILES_MAX = 100
 const KEY_BYTES = 32
 
 const folderOf = (home: string): string => join(home, 'sign-ins')
 const hashOf = (...parts: string[]): string => createHash('sha256').update(parts.join('\n')).digest('hex')
-const markOf = (home: string, code: string): string => join(folderOf(home), `${hashOf(code)}.code`)
+const markerOf = (home: string, code: string): string => join(folderOf(home), `${hashOf(code)}.code`)
 const keyFileOf = (home: string, key: string, token: string): string =>
   join(folderOf(home), `${hashOf(key, token)}.key`)
 
@@ -40,7 +40,7 @@ export async function grantLocalAuthority(home: string, link: string, warn: Warn
   for (const candidate of [home, ...(await clusterHomes(home)).map((node) => node.home)]) {
     const { url, localUrl } = (await readRunning(candidate)) ?? {}
     if (url === origin || localUrl === origin)
-      return await add(candidate, markOf(candidate, code)).catch(withoutAuthority(warn))
+      return await add(candidate, markerOf(candidate, code)).catch(withoutAuthority(warn))
   }
 }
 
@@ -49,7 +49,7 @@ export async function openLocalKeys(home: string, warn: Warn): Promise<LocalKeys
   // A full or read-only disk must not stop the node. `cairn open` tries again, and reports the error.
   await Promise.allSettled([mkdir(folderOf(home), { mode: 0o700 })])
   const issue: LocalKeys['issue'] = async (code, token) => {
-    if ((await ifExists(unlink(markOf(home, code)).then(() => true))) !== true) return undefined
+    if ((await ifExists(unlink(markerOf(home, code)).then(() => true))) !== true) return undefined
     const key = randomBytes(KEY_BYTES).toString('base64url')
     await add(home, keyFileOf(home, key, token))
     return key

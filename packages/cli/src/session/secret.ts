@@ -131,7 +131,7 @@ export async function isPhraseConfirmed(home: string): Promise<boolean> {
   return secret !== undefined && confirmed === hash('sha256', secret)
 }
 
-export async function markPhraseSeen(home: string): Promise<void> {
+export async function recordPhraseSeen(home: string): Promise<void> {
   const secret = await readSecret(home)
   if (secret !== undefined && !(await isPhraseConfirmed(home)))
     await writeFile(confirmedFile(home), hash('sha256', secret), { mode: 0o600, flush: true })

@@ -1,5 +1,5 @@
 import { carOf, cidOf } from '@cairn/blocks'
-import { ASLEEP_MARK, concat, toUtf8 } from '@cairn/core'
+import { ASLEEP_PREFIX, concat, toUtf8 } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createFetchBlock } from '../../src/download/fetch-blocks.ts'
@@ -36,7 +36,7 @@ test('small blocks share one request, and large ones are spread over several', a
 test('a block that the node skips fails with its reason, and the others need no second request', async () => {
   const blockOf = (text: string) => ({ cid: cidOf(toUtf8(text)), bytes: toUtf8(text) })
   const blocks = Array.from({ length: 40 }, (_, i) => blockOf(`block ${i}`))
-  const error = { code: 'NO_PROVIDER', message: `${ASLEEP_MARK}ann` }
+  const error = { code: 'NO_PROVIDER', message: `${ASLEEP_PREFIX}ann` }
   const skipped = blockOf(JSON.stringify({ type: 'skipped', error }))
   const answers = new Map(blocks.map((block, i) => [`${block.cid}`, i % 3 === 0 ? skipped : block]))
   const requested: string[] = []

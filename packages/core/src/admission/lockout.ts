@@ -43,7 +43,7 @@ export function isLockedOut(admission: Admission, id: PeerId): boolean {
 export type Exclusion = 'expelled' | 'revoked'
 
 /** Starts the reason for a missing copy if this node is excluded, so that no waiting will bring the copy. */
-export const EXCLUDED_MARK = 'excluded: '
+export const EXCLUDED_PREFIX = 'excluded: '
 
 /**
  * The refusal that explains this node's state, if any. A refusal is unproven, so none counts from a stranger

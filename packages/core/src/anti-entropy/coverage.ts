@@ -1,6 +1,6 @@
 /**
  * Coverage: the time since which every partition has been compared with a peer. Each round reports only as
- * many differences as fit a message, so a sweep over all slots takes minutes on a slow line. Until then, a
+ * many differences as fit a message, so a cycle over all slots takes minutes on a slow line. Until then, a
  * partition that the peer has not reported says nothing about what it has.
  */
 import type { Span } from './messages.ts'
@@ -8,7 +8,7 @@ import type { Peer } from './state.ts'
 
 /** Call when all differences with the peer are known, or there are none. */
 export function recordFullCoverage(peer: Peer, nowMs: number): void {
-  peer.sweptMs = nowMs
+  peer.cycledMs = nowMs
 }
 
 /** Call with the spans of each round. They ascend in a cycle, so a lower slot begins the next pass. */
@@ -21,7 +21,7 @@ export function recordCoverage(
   const pass = peer.passes[rounds]
   for (const { from, to } of spans) {
     if (from < pass.nextSlot) {
-      peer.sweptMs = Math.max(peer.sweptMs, pass.beganMs)
+      peer.cycledMs = Math.max(peer.cycledMs, pass.beganMs)
       pass.beganMs = nowMs
     }
     pass.nextSlot = to + 1

@@ -44,7 +44,7 @@ const STALLED_OFFERS = 5
 const REFRESH_INTERVALS = 4
 
 /**
- * The surplus partitions to offer to one of their holders. Offers sweep over all partitions, so that those it
+ * The surplus partitions to offer to one of their holders. Offers cycle over all partitions, so that those it
  * cannot accept do not block the rest, and back off while it accepts nothing.
  */
 export function offerTo(state: Reconciler, holders: Holders, peer: Peer, nowMs: number): SlotSummary[] {

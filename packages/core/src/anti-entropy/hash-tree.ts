@@ -206,7 +206,7 @@ export function summariesIn(
     const group = groupOf(from)
     if (!shared.has(group)) shared.set(group, sharedIn(local, holders, { self, peer, group }))
   }
-  return fitting(spans, LIMITS.marksPerMessage, ({ from, to }) => {
+  return fitting(spans, LIMITS.shortFingerprintsPerMessage, ({ from, to }) => {
     const inGroup = shared.get(groupOf(from)) ?? []
     return inGroup.filter(({ slot }) => slot >= from && slot <= to)
   })

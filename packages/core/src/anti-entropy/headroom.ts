@@ -22,8 +22,8 @@ import type { Peer, Reconciler, RoundContext } from './state.ts'
 
 /** The time for a write that is on its way to the other holders, ms. An estimate. */
 export const WRITE_WAIT_MS = 30_000
-/** The longest wait for a holder that completes no sweep, ms. At 256 kbit/s, one takes over 70 s. */
-const SWEEP_WAIT_MS_MAX = 900_000
+/** The longest wait for a holder that completes no cycle, ms. At 256 kbit/s, one takes over 70 s. */
+const CYCLE_WAIT_MS_MAX = 900_000
 
 export function hasReachedHeadroom({
   freeBytes,
@@ -94,16 +94,16 @@ function repairsOnlyShortages(holders: Holders, id: PeerId, { slot, replicas }: 
   )
 }
 
-/** Whether a sweep with each other holder has passed since this time, and so would have shown its replica. */
+/** Whether a cycle with each other holder has passed since this time, and so would have shown its replica. */
 function haveOthersReported(
   { state, holders, peer, nowMs }: RoundContext,
   { slot, replicas }: SlotSummary,
   sinceMs: number
 ): boolean {
-  if (nowMs >= sinceMs + SWEEP_WAIT_MS_MAX) return true
+  if (nowMs >= sinceMs + CYCLE_WAIT_MS_MAX) return true
   return onlyCounted(holders, actingHolders(holders, slot, replicas))
     .filter((id) => id !== state.self && id !== peer.id)
-    .every((id) => (state.peers.get(id)?.sweptMs ?? Number.NEGATIVE_INFINITY) >= sinceMs)
+    .every((id) => (state.peers.get(id)?.cycledMs ?? Number.NEGATIVE_INFINITY) >= sinceMs)
 }
 
 /** Whether this member lacks replicas that it does not fetch, because it is nearly full but not full. */

@@ -14,8 +14,8 @@ import {
  * Offset of the key bytes used for digests, in hex digits: after the hash code, length and slot. Every digest
  * has at least 32 bytes.
  */
-const KEY_MARK_FROM = 8
-const KEY_MARK_WINDOWS = 32 - 2 - KEY_DIGEST_BYTES + 1
+const KEY_DIGEST_FROM = 8
+const KEY_DIGEST_WINDOWS = 32 - 2 - KEY_DIGEST_BYTES + 1
 
 /** Requests the keys of these slots, with digests of our own keys so that the peer omits them. */
 export function requestDelta(
@@ -46,7 +46,7 @@ export function requestDelta(
  * for one nonce only.
  */
 export function keyDigest({ key, claims }: Pick<Listed, 'key' | 'claims'>, nonce: number): Uint8Array {
-  const at = KEY_MARK_FROM + 2 * (nonce % KEY_MARK_WINDOWS)
+  const at = KEY_DIGEST_FROM + 2 * (nonce % KEY_DIGEST_WINDOWS)
   const digest = fromHex(key.slice(at, at + 2 * KEY_DIGEST_BYTES))
   const of = fromHex(claims)
   return digest.map((byte, i) => byte ^ (of[i] ?? 0))

@@ -72,7 +72,7 @@ const page = struct({
 export type Page = Decoded<typeof page>
 
 /** 32 bits of a slot's fingerprint, selected by `shortFingerprint`. */
-const mark = struct({ slot: u16, replicas: replicasCodec, mark: u32 })
+const shortFingerprint = struct({ slot: u16, replicas: replicasCodec, bits: u32 })
 
 const opening = { round: varint, root: hex(FINGERPRINT_BYTES), known: optional(hex(FINGERPRINT_BYTES)) }
 const pages = { pages: list(page, LIMITS.pagesPerMessage) }
@@ -95,11 +95,14 @@ export const COMPARE_MESSAGES = {
     from: u16,
     groups: list(struct({ group: u8, digests: fixed(PARTS_BYTES) }), LIMITS.groupsPerRound)
   }),
-  /** The differing spans, and marks of the sender's shared slots in them. `all`: nothing was truncated. */
+  /**
+   * The differing spans, and short fingerprints of the sender's shared slots in them. `all`: nothing was
+   * truncated.
+   */
   marks: tagged(29, {
     round: varint,
     spans: list(span, LIMITS.spansPerMessage),
-    marks: list(mark, LIMITS.marksPerMessage),
+    fingerprints: list(shortFingerprint, LIMITS.shortFingerprintsPerMessage),
     all: bool
   }),
   /**

@@ -21,9 +21,9 @@ import { type CompareAction, type CompareMessage, groupOf } from './messages.ts'
 import { expireChanges, limitRecentKeys, recordChange, recordRecentKeys } from './recent-writes.ts'
 import {
   expireShrunk,
-  finishSweep,
+  finishCycle,
+  flagDiffering,
   forgetKnown,
-  markDiffering,
   onGroups,
   onParts,
   onShortFingerprints,
@@ -173,7 +173,7 @@ function updateOwnership(
   state.knownActing.set(partition, acting)
   const others = acting.filter((id) => id !== state.self).map((id) => peerOf(state, id))
   const added = others.filter(({ id }) => !before?.includes(id))
-  for (const peer of added) markDiffering(peer, partition, undefined) // unknown until it is compared
+  for (const peer of added) flagDiffering(peer, partition, undefined) // unknown until it is compared
   // A partition that is new here is probably new to the other holders too, and still being written to them.
   if (before === undefined || others.some(({ differing }) => !differing.has(partition))) return
   for (const peer of added) peer.isLastHope = true
@@ -373,7 +373,7 @@ function stillDiffers(state: Reconciler, holders: Holders, peer: Peer, nowMs: nu
   for (const value of [...peer.differing.values()]) {
     if (value !== undefined) queueMissing({ state, holders, peer, nowMs }, value)
   }
-  finishSweep(peer)
+  finishCycle(peer)
 }
 
 /** Ends a round, so that the next one need not wait for the timeout. */

@@ -59,8 +59,8 @@ export function onGroups(context: RoundContext, message: MessageOf<'groups'>): C
   if (round === undefined || message.round !== round.id || round.awaits !== 'groups') return []
   const { digests, root: mine } = digestsWith(state, holders, peer)
   const theirs = rootOf(message.digests, state.sha256)
-  if (peer.sweep?.mine !== mine || peer.sweep.theirs !== theirs) {
-    peer.sweep = { mine, theirs, from: peer.cursor, wraps: 0 }
+  if (peer.cycle?.mine !== mine || peer.cycle.theirs !== theirs) {
+    peer.cycle = { mine, theirs, from: peer.cursor, wraps: 0 }
   }
   round.awaits = 'marks'
   round.untilMs = nowMs + state.config.compareTimeoutMs
@@ -93,10 +93,12 @@ export function onParts(context: RoundContext, message: MessageOf<'parts'>): Com
   dropEqualPartitions(peer, (partition) => isSame(fromPartition(partition).slot), answering.touched)
   answering.touched.clear()
   const { summaries, ...listed } = summariesIn(state, holders, { self: state.self, peer: peer.id, spans })
-  const marks = summaries.map(({ slot, replicas, fingerprint }) => {
-    return { slot, replicas, mark: shortFingerprint(fingerprint, message.round) }
+  const fingerprints = summaries.map(({ slot, replicas, fingerprint }) => {
+    return { slot, replicas, bits: shortFingerprint(fingerprint, message.round) }
   })
-  return [{ type: 'send', to: peer.id, message: { type: 'marks', round: message.round, ...listed, marks } }]
+  return [
+    { type: 'send', to: peer.id, message: { type: 'marks', round: message.round, ...listed, fingerprints } }
+  ]
 }
 
 /**
@@ -148,10 +150,15 @@ export function onShortFingerprints(context: RoundContext, message: MessageOf<'m
 }
 
 /** Our summaries of the partitions that differ. An empty partition gets a summary without blocks. */
-function differingIn(context: RoundContext, { round, spans, marks }: MessageOf<'marks'>): SlotSummary[] {
+function differingIn(
+  context: RoundContext,
+  { round, spans, fingerprints }: MessageOf<'marks'>
+): SlotSummary[] {
   const { state, holders, peer } = context
   const isIn = inSpans(spans)
-  const theirs = new Map(marks.filter(({ slot }) => isIn(slot)).map((one) => [partitionOf(one), one.mark]))
+  const theirs = new Map(
+    fingerprints.filter(({ slot }) => isIn(slot)).map((one) => [partitionOf(one), one.bits])
+  )
   const differ: SlotSummary[] = []
   for (const group of new Set(spans.map(({ from }) => groupOf(from)))) {
     for (const value of sharedIn(state, holders, sharing(context, group))) {
@@ -182,16 +189,16 @@ function advanceCursor(
   const isRound = done.round || (done.spans.length > 0 && next <= peer.cursor)
   const isAll = done.round && done.spans.every(({ from }) => from % GROUP_SLOTS === 0)
   peer.cursor = next
-  const { sweep } = peer
-  if (sweep !== undefined) {
-    if (isRound) sweep.wraps++
-    round.complete = isAll || sweep.wraps > 1 || (sweep.wraps === 1 && peer.cursor >= sweep.from)
+  const { cycle } = peer
+  if (cycle !== undefined) {
+    if (isRound) cycle.wraps++
+    round.complete = isAll || cycle.wraps > 1 || (cycle.wraps === 1 && peer.cursor >= cycle.from)
   }
-  if (isRound) finishSweep(peer)
+  if (isRound) finishCycle(peer)
 }
 
-/** Ends a sweep over all differences. If it started no listing, the next round backs off. */
-export function finishSweep(peer: Peer): void {
+/** Ends a cycle over all differences. If it started no listing, the next round backs off. */
+export function finishCycle(peer: Peer): void {
   peer.fruitless = peer.foundSome ? 0 : peer.fruitless + 1
   peer.foundSome = false
 }
@@ -216,12 +223,12 @@ export function onSlots(context: RoundContext, message: MessageOf<'slots'>): Com
       isIn(fromPartition(partition).slot) && !listed.has(partition)
     dropEqualPartitions(peer, isSame, answering?.touched)
   }
-  for (const value of there) compareOne(context, value)
+  for (const value of there) comparePartition(context, value)
   recordCoverage(peer, answer ? 'answered' : 'own', spans, nowMs)
   if (answer ? message.complete : peer.round?.complete) recordFullCoverage(peer, nowMs)
   const untilMs = nowMs + KNOWN_MS
   if (!answer) {
-    if (peer.round?.complete && peer.sweep) peer.known = { root: peer.sweep.theirs, untilMs }
+    if (peer.round?.complete && peer.cycle) peer.known = { root: peer.cycle.theirs, untilMs }
     return []
   }
   if (message.complete && answering) peer.known = { root: answering.root, untilMs }
@@ -234,7 +241,11 @@ export function onSlots(context: RoundContext, message: MessageOf<'slots'>): Com
   return [{ type: 'send', to: peer.id, message: slots }]
 }
 
-function compareOne(context: RoundContext, theirs: SlotSummary): void {
+/**
+ * Compares a peer's fingerprint of one partition with ours. If they differ and both nodes must store the
+ * partition, it records that, and arranges to fetch what we lack.
+ */
+function comparePartition(context: RoundContext, theirs: SlotSummary): void {
   const { state, holders, peer } = context
   const partition = partitionOf(theirs)
   const mine = state.mine.get(partition)
@@ -247,7 +258,7 @@ function compareOne(context: RoundContext, theirs: SlotSummary): void {
   if (!areActingHolders(holders, theirs, [state.self, peer.id])) return
   // Our next summary will probably match. Only a new difference waits, so steady writes starve no repair.
   const mayBeTransient = state.unsummarized.has(theirs.slot) && !peer.differing.has(partition)
-  markDiffering(peer, partition, theirs.blocks === 0 ? undefined : theirs)
+  flagDiffering(peer, partition, theirs.blocks === 0 ? undefined : theirs)
   if (mayBeTransient && theirs.blocks >= TRACKED_BLOCKS_MIN) peer.foundSome = true
   else queueMissing(context, theirs)
 }
@@ -327,7 +338,7 @@ export function wantsList(state: Reconciler, holders: Holders, peer: Peer, their
   return peer.covered.get(partitionOf(theirs)) !== theirs.fingerprint
 }
 
-export function markDiffering(peer: Peer, partition: Partition, theirs: SlotSummary | undefined): void {
+export function flagDiffering(peer: Peer, partition: Partition, theirs: SlotSummary | undefined): void {
   if (!peer.differing.has(partition) && peer.differing.size >= LIMITS.placesPerMember) {
     forgetKnown(peer)
     return
@@ -343,5 +354,5 @@ export function markDiffering(peer: Peer, partition: Partition, theirs: SlotSumm
 /** Requires the peer to report all differences again. */
 export function forgetKnown(peer: Peer): void {
   peer.known = undefined
-  peer.sweep = undefined
+  peer.cycle = undefined
 }

@@ -57,10 +57,10 @@ export interface Peer {
   answering: { round: number; root: string; awaits: 'parts' | 'slots'; touched: Set<Partition> } | undefined
   /** The peer's root when it last reported all differences, and when that knowledge expires. */
   known: { root: string; untilMs: number } | undefined
-  /** A sweep over all differences while both roots are unchanged: its first slot and wrap-around count. */
-  sweep: { mine: string; theirs: string; from: number; wraps: number } | undefined
+  /** A cycle over all differences while both roots are unchanged: its first slot and wrap-around count. */
+  cycle: { mine: string; theirs: string; from: number; wraps: number } | undefined
   /** Every partition has been compared with this peer since this time (`coverage.ts`). */
-  sweptMs: number
+  cycledMs: number
   /** The current pass over all slots, in our rounds and in those of the peer. */
   readonly passes: Record<'own' | 'answered', Pass>
   comparedMs: number
@@ -73,11 +73,11 @@ export interface Peer {
   agreedVersion: number
   /** The slot where the next round starts, so that no difference starves. */
   cursor: number
-  /** Whether this sweep started a listing, and how many consecutive earlier sweeps did not. */
+  /** Whether this cycle started a listing, and how many consecutive earlier cycles did not. */
   foundSome: boolean
   fruitless: number
   /**
-   * Partitions offered in this sweep, the time of the next offer, and the count of consecutive ignored
+   * Partitions offered in this cycle, the time of the next offer, and the count of consecutive ignored
    * offers.
    */
   readonly offered: Set<Partition>
@@ -209,7 +209,7 @@ export function createPeer(id: PeerId): Peer {
   const rounds = { root: undefined, round: undefined, answering: undefined, agreedVersion: -1, cursor: 0 }
   const pass = (): Pass => ({ nextSlot: 0, beganMs: Number.NEGATIVE_INFINITY })
   const passes = { own: pass(), answered: pass() }
-  const sweeps = { known: undefined, sweep: undefined, sweptMs: Number.NEGATIVE_INFINITY, passes }
+  const cycles = { known: undefined, cycle: undefined, cycledMs: Number.NEGATIVE_INFINITY, passes }
   const offers = { offered: new Set<Partition>(), offerDueMs: Number.NEGATIVE_INFINITY, unheeded: 0 }
   return {
     id,
@@ -225,7 +225,7 @@ export function createPeer(id: PeerId): Peer {
     outdated: new Set(),
     digested: false,
     ...rounds,
-    ...sweeps,
+    ...cycles,
     comparedMs: Number.NEGATIVE_INFINITY,
     shortestRoundMs: Number.POSITIVE_INFINITY,
     restMs: 0,

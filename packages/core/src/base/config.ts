@@ -51,15 +51,15 @@ export const DATA_DEFAULTS = {
    * Retention of a surplus replica: a year, counted from process start. A node that was offline once tends to
    * go offline again, and the replica saves a repair each time (Carbonite, NSDI 2006, keeps them for ever).
    */
-  releaseAfterMs: 31_536_000_000,
+  trimAfterMs: 31_536_000_000,
   /** Retention of a surplus replica when free space is short. An estimate: four repair delays. */
-  releaseShortMs: 60_000,
-  /** Interval between release attempts of up to `releaseKeys` replicas: the deletion rate. An estimate. */
-  releaseIntervalMs: 1_000,
-  /** Timeout of a release attempt. The holders may have to verify all replicas before they promise. */
-  releaseTimeoutMs: 20_000,
-  /** Backoff for a slot after a release attempt got too few promises. */
-  releaseRetryMs: 30_000,
+  trimShortMs: 60_000,
+  /** Interval between trim attempts of up to `trimKeys` replicas: the deletion rate. An estimate. */
+  trimIntervalMs: 1_000,
+  /** Timeout of a trim attempt. The holders may have to verify all replicas before they promise. */
+  trimTimeoutMs: 20_000,
+  /** Backoff for a slot after a trim attempt got too few promises. */
+  trimRetryMs: 30_000,
   /** Interval between audits. Each audits the next member that shares slots with this one. */
   auditIntervalMs: 300_000,
   /**
@@ -70,14 +70,14 @@ export const DATA_DEFAULTS = {
   auditIdleIntervalMs: 86_400_000,
   /**
    * Grace period before an unclaimed block is collected, so that a mistaken `rm` can be undone. Counted from
-   * when this process first found it unclaimed or, in a large backlog, from its tombstone (`gc/sweep.ts`).
+   * when this process first found it unclaimed or, in a large backlog, from its tombstone (`gc/scan.ts`).
    */
   collectGraceMs: 600_000,
   /** Idle time after which an upload is abandoned and its claims end. An estimate. */
   uploadIdleMs: 86_400_000,
   /** The same while the receiving node is full, so that an oversized put frees its space sooner. */
   uploadIdleFullMs: 3_600_000,
-  /** Interval between garbage collection sweeps and rounds. An estimate. */
+  /** Interval between scans for unclaimed blocks, and between rounds. An estimate. */
   collectIntervalMs: 2_000,
   /** The same in a backlog and during `gc --now`. Four queries a round stay below `questionsPerSecond`. */
   collectHurryMs: 250,

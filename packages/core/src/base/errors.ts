@@ -197,7 +197,7 @@ export class CairnError extends Error {
 export const NOT_WANTED = new CairnError('TIMEOUT', 'no longer wanted')
 
 /** In a NO_PROVIDER message, it precedes the comma-separated names of the sleeping machines with a copy. */
-export const ASLEEP_MARK = 'its copies are on machines that are asleep: '
+export const ASLEEP_PREFIX = 'its copies are on machines that are asleep: '
 
 /** True if a read failed because the data is out of reach, for now or for good. */
 export function isUnreadable(error: unknown): error is CairnError {

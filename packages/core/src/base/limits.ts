@@ -38,8 +38,8 @@ export const DATA_LIMITS = {
   /** Groups of 256 slots examined per round, and spans per message: eight per group. */
   groupsPerRound: 32,
   spansPerMessage: 256,
-  /** Marks in one message: at 7 bytes each, under 64 KiB. */
-  marksPerMessage: 8_192,
+  /** Short fingerprints in one message: at 7 bytes each, under 64 KiB. */
+  shortFingerprintsPerMessage: 8_192,
   /**
    * Up to this network size, all members run anti-entropy with each other, whatever they share. They are all
    * neighbours and connected anyway (`membership/neighbours.ts`).
@@ -54,7 +54,7 @@ export const DATA_LIMITS = {
   /** Slots per list request, and the number of keys expected in all replies from one member. */
   slotsListed: 256,
   keysExpected: 2_048,
-  /** Bytes of key marks per list request. The whole message stays under 64 KiB. */
+  /** Bytes of key digests per list request. The whole message stays under 64 KiB. */
   haveBytes: 32 * 1024,
   /** Slots being listed from one member at a time. */
   listsPerMember: 512,
@@ -72,15 +72,15 @@ export const DATA_LIMITS = {
   pagesPerListing: 4_096,
   /** Requests served per member and second. An honest member sends about eight. */
   questionsPerSecond: 32,
-  /** Replicas in one release attempt, and slots searched for them. */
-  releaseKeys: 64,
-  /** Estimated size of one release request, which must fit a message. */
-  releaseBytes: 48 * 1024,
-  /** A replica with more claims is never released, because its claims must fit the request. */
-  releaseClaims: 1_024,
-  /** Release requests under verification here, in total and per member. */
-  releaseChecks: 16,
-  releaseChecksPerMember: 4,
+  /** Replicas in one trim attempt, and slots searched for them. */
+  trimKeys: 64,
+  /** Estimated size of one trim request, which must fit a message. */
+  trimBytes: 48 * 1024,
+  /** A replica with more claims is never trimmed, because its claims must fit the request. */
+  trimClaims: 1_024,
+  /** Trim requests under verification here, in total and per member. */
+  trimChecks: 16,
+  trimChecksPerMember: 4,
   /** Blocks in one garbage collection round. */
   collectAsked: 4_096,
   /** Of these, blocks queried per member, which is also the size of one batch. */

@@ -14,14 +14,14 @@ import {
   slices
 } from './ports.ts'
 import { type Counting, countReferences, referenced } from './reference-counts.ts'
-import { type Sweeping, sweep } from './sweep.ts'
+import { type TombstoneWalk, tombstoneTrees } from './tombstone-walk.ts'
 
 export interface TreeCollection {
   /** Oldest first, because the root of a bucket often links to the root before it. */
   readonly released: readonly BlockLink[]
   /**
-   * Released trees whose tombstones prove nothing. They were retained after another node had swept them, so
-   * later sweeps have passed over the blocks that they share.
+   * Released trees whose tombstones prove nothing. They were retained after another node had tombstoned them,
+   * so later collections have passed over the blocks that they share.
    */
   readonly unfinished?: readonly BlockLink[] | undefined
   /** The blocks of an abandoned upload. They may not form a tree, so their links are not followed. */
@@ -36,7 +36,7 @@ export interface TreeCollection {
   readonly isDamaged: boolean
 }
 
-export interface CollectorPorts extends Pick<Sweeping, 'onProgress'> {
+export interface CollectorPorts extends Pick<TombstoneWalk, 'onProgress'> {
   readonly blocks: ClaimedBlocks
   /** For this collection alone while it runs. It is not touched if nothing is retained. */
   readonly index: ReferenceIndex
@@ -48,16 +48,16 @@ export interface CollectorPorts extends Pick<Sweeping, 'onProgress'> {
 /** @throws CairnError while blocks or their holders are offline. Any node can then repeat the collection. */
 export function* collectTrees(collection: TreeCollection, ports: CollectorPorts): Task<void> {
   try {
-    yield* countAndSweep(collection, ports)
+    yield* countAndTombstone(collection, ports)
   } catch (error) {
     if (!(error instanceof DamagedIndexError)) throw error
     if (error instanceof ImpossibleCountError) ports.onImpossibleCount?.(error.message)
     yield* ports.index.reset(error.message)
-    yield* countAndSweep(collection, ports)
+    yield* countAndTombstone(collection, ports)
   }
 }
 
-function* countAndSweep(
+function* countAndTombstone(
   { released, unfinished = [], abandoned = [], retained, next, isDamaged }: TreeCollection,
   { blocks, index, limits = COLLECTOR_LIMITS, onProgress }: CollectorPorts
 ): Task<void> {
@@ -73,7 +73,7 @@ function* countAndSweep(
   if (roots.length === 0) return
   const counting = { blocks, limits, isDamaged }
   const known = retained.length > 0 ? yield* countRetained(index, { retained, next }, counting) : undefined
-  yield* sweep(roots, {
+  yield* tombstoneTrees(roots, {
     blocks,
     limits,
     onProgress,

@@ -6,7 +6,7 @@ import { bitAt } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { MessageOf } from './messages.ts'
-import { type Copy, REGISTER_BYTES } from './release.ts'
+import { type Copy, REGISTER_BYTES } from './trim.ts'
 
 type Group = MessageOf<'gc-query-batch'>['groups'][number]
 
@@ -39,7 +39,7 @@ export function inParts(copies: readonly QueriedCopy[]): Group[][] {
       groups = new Map()
       group = undefined
       count = 0
-      available = LIMITS.releaseBytes
+      available = LIMITS.trimBytes
     }
     if (group === undefined) {
       const registers = claims.map(({ claimant, sequence, live }) => ({ claimant, sequence, live }))

@@ -25,11 +25,10 @@ import { covers, isUnchanged, type Register } from '../claims/claim.ts'
 import type { Holders } from '../placement/holders.ts'
 import { agreedIn, copiesIn, inParts, mostBatches, type PendingBatches, type QueriedCopy } from './batch.ts'
 import { type CollectMessage, type MessageOf, NO_ROUND } from './messages.ts'
-import type { Copy } from './release.ts'
 import { type Network, type RoundState, selectRound } from './round.ts'
 import {
-  createSweep,
-  expediteSweep,
+  createScan,
+  expediteScan,
   forgetUnclaimed,
   isPageDue,
   postpone,
@@ -38,7 +37,7 @@ import {
   type UnclaimedBlock,
   type UnclaimedListing,
   unclaimedOf
-} from './sweep.ts'
+} from './scan.ts'
 import {
   type Broadcast,
   type CollectedFound,
@@ -48,6 +47,7 @@ import {
   recordCollected
 } from './tombstone-broadcast.ts'
 import type { SyncContext } from './tombstones.ts'
+import type { Copy } from './trim.ts'
 
 /** Time per query to one member, at least, ms. It leaves half of the member's rate limit unused. */
 const QUERY_GAP_MS = Math.ceil(2_000 / LIMITS.questionsPerSecond)
@@ -102,7 +102,7 @@ export interface Collector extends RoundState {
 
 export function createCollector(self: PeerId, runId: string, config: DataConfig): Collector {
   const maps = { queried: new Map(), queries: new Map(), pending: new Map() }
-  const parts = { sweep: createSweep(), broadcast: createBroadcast(), ...maps }
+  const parts = { scan: createScan(), broadcast: createBroadcast(), ...maps }
   const rounds = { round: NO_ROUND, roundUntilMs: Number.POSITIVE_INFINITY, nextRoundMs: 0 }
   const gathered = { ready: [], readyUntilMs: Number.POSITIVE_INFINITY, isStuck: false }
   const urgency = { isHurried: false, hasGained: false }
@@ -112,7 +112,7 @@ export function createCollector(self: PeerId, runId: string, config: DataConfig)
 
 /** Starts `gc --now`: skips the grace period. `isStuck`: the previous request freed nothing. */
 export function expediteCollection(state: Collector, isStuck = false): void {
-  expediteSweep(state.sweep, isStuck)
+  expediteScan(state.scan, isStuck)
   state.isHurried = true
   state.hasGained = true
   state.nextRoundMs = Number.NEGATIVE_INFINITY
@@ -121,7 +121,7 @@ export function expediteCollection(state: Collector, isStuck = false): void {
 /** The block is needed or being changed, so this round does not collect it. */
 export function exemptBlock(state: Collector, key: BlockKey): void {
   if (state.queried.get(key)?.going === false) state.queried.delete(key)
-  const unclaimed = unclaimedOf(state.sweep, key)
+  const unclaimed = unclaimedOf(state.scan, key)
   if (unclaimed !== undefined) unclaimed.isDoubted = true
 }
 
@@ -153,19 +153,19 @@ function broadcastNext(state: Collector, holders: Holders, nowMs: number): Colle
 }
 
 function listNext(state: Collector, nowMs: number): CollectAction[] {
-  const { sweep, config } = state
-  if (!isPageDue(sweep, config, nowMs)) return []
+  const { scan, config } = state
+  if (!isPageDue(scan, config, nowMs)) return []
   const token = state.nextToken++
-  sweep.listing = token
-  const { fromSlot, since } = sweep
+  scan.listing = token
+  const { fromSlot, since } = scan
   return [{ type: 'list-unclaimed', token, collected: false, fromSlot, since, limit: LIMITS.endedListed }]
 }
 
 export function collectDeadline(state: Collector): number {
-  const { sweep, broadcast, queried, roundUntilMs, nextRoundMs, ready, readyUntilMs } = state
+  const { scan, broadcast, queried, roundUntilMs, nextRoundMs, ready, readyUntilMs } = state
   const broadcastMs = broadcast.listing === undefined ? broadcast.nextMs : Number.POSITIVE_INFINITY
-  const listMs = sweep.listing === undefined ? sweep.nextMs : Number.POSITIVE_INFINITY
-  const idleMs = sweep.known.size > 0 ? nextRoundMs : Number.POSITIVE_INFINITY
+  const listMs = scan.listing === undefined ? scan.nextMs : Number.POSITIVE_INFINITY
+  const idleMs = scan.known.size > 0 ? nextRoundMs : Number.POSITIVE_INFINITY
   const readyMs = ready.length > 0 ? readyUntilMs : Number.POSITIVE_INFINITY
   return Math.min(broadcastMs, listMs, readyMs, queried.size > 0 ? roundUntilMs : idleMs)
 }
@@ -177,8 +177,8 @@ export function onUnclaimed(
   listed: UnclaimedListing & CollectedFound,
   nowMs: number
 ): CollectAction[] {
-  const { sweep, broadcast, config, lifetimeMs } = state
-  if (listed.token === sweep.listing) recordFound(sweep, listed, nowMs, config.collectGraceMs)
+  const { scan, broadcast, config, lifetimeMs } = state
+  if (listed.token === scan.listing) recordFound(scan, listed, nowMs, config.collectGraceMs)
   if (listed.token !== broadcast.listing) return []
   const expiredCopies = recordCollected(broadcast, { ...sync, config, lifetimeMs, nowMs }, listed)
   const broadcasts = broadcastNext(state, sync.holders, nowMs)
@@ -211,7 +211,7 @@ function beginRound(state: Collector, network: Network, nowMs: number): CollectA
   const { collectHurryMs, collectTimeoutMs } = state.config
   const { queries, alone } = selectRound(state, network, nowMs)
   const isDraining = state.hasGained && state.queried.size >= LIMITS.collectMany
-  state.isHurried &&= state.hasGained || state.sweep.hurried > 0
+  state.isHurried &&= state.hasGained || state.scan.hurried > 0
   state.hasGained = alone.length > 0
   state.pending.clear()
   const actions = state.queried.size === 0 ? [] : sendQueries(state, queries, ++state.round)
@@ -242,7 +242,7 @@ function endRound(state: Collector): void {
   for (const [key, { going }] of state.queried) {
     if (going) continue
     state.queried.delete(key)
-    postpone(state.sweep, key)
+    postpone(state.scan, key)
   }
   state.roundUntilMs = Number.POSITIVE_INFINITY
 }
@@ -260,7 +260,7 @@ export function onCollectMessage(
   const query = { from, message, copies, agreed }
   if (agreed.size === copies.length) return replyTo(query)
   const fromPeer = [...state.queries.values()].filter((one) => one.from === from).length
-  if (fromPeer >= LIMITS.releaseChecksPerMember || state.queries.size >= LIMITS.releaseChecks) return []
+  if (fromPeer >= LIMITS.trimChecksPerMember || state.queries.size >= LIMITS.trimChecks) return []
   const token = -state.nextToken++ // `claim-sync.ts` uses the positive tokens
   state.queries.set(token, query)
   const keys = copies.map(({ key }) => key).filter((key) => !agreed.has(key))
@@ -268,18 +268,18 @@ export function onCollectMessage(
 }
 
 /**
- * The queried blocks that are unclaimed here with the same tombstones, by the last sweep. The query also
+ * The queried blocks that are unclaimed here with the same tombstones, by the last scan. The query also
  * counts as the sender's agreement, so we need not ask it.
  */
 function matchingTombstones(
-  { sweep, config }: Collector,
+  { scan, config }: Collector,
   from: PeerId,
   copies: readonly Copy[],
   nowMs: number
 ): Set<BlockKey> {
   const matching: UnclaimedBlock[] = []
   for (const { key, claims } of copies) {
-    const own = unclaimedOf(sweep, key)
+    const own = unclaimedOf(scan, key)
     if (own !== undefined && !own.isDoubted && isUnchanged(own.claims, claims)) matching.push(own)
   }
   recordAgreement(matching, from, { nowMs, freshMs: config.collectTimeoutMs })
@@ -357,11 +357,11 @@ export function onQueryLookupResult(
   return [...replyTo(query), ...notifyNewerClaims(from, more, sha256)]
 }
 
-/** Handles the store's reply to `collect`. A later sweep finds any block that was not deleted. */
+/** Handles the store's reply to `collect`. A later scan finds any block that was not deleted. */
 export function onCollected(state: Collector, keys: readonly BlockKey[]): void {
   for (const key of keys) {
     state.queried.delete(key)
-    forgetUnclaimed(state.sweep, key)
+    forgetUnclaimed(state.scan, key)
   }
   if (state.queried.size === 0) state.roundUntilMs = Number.POSITIVE_INFINITY
 }

@@ -1,5 +1,5 @@
 /**
- * Entry point of garbage collection. It drives the trimming of surplus replicas (`surplus.ts`, `release.ts`),
+ * Entry point of garbage collection. It drives the trimming of surplus replicas (`surplus.ts`, `trim.ts`),
  * the propagation of claims and tombstones (`../anti-entropy/claim-sync.ts`), and the deletion of unclaimed
  * blocks (`collect.ts`).
  */
@@ -38,22 +38,13 @@ import {
 } from './collect.ts'
 import type { CollectMessage } from './messages.ts'
 import {
-  type Copy,
-  cancel,
-  isBeingDeleted,
-  onGone,
-  type ReleaseMessage,
-  releasesForget,
-  unverify
-} from './release.ts'
-import {
   createSurplus,
   expediteSurplus,
   type GcContext,
   type ListedCopies,
   onCopies,
   onCopiesVerified,
-  onReleaseMessage,
+  onTrimMessage,
   recordFreeSpace,
   type Surplus,
   type SurplusAction,
@@ -61,6 +52,7 @@ import {
   surplusTick
 } from './surplus.ts'
 import type { TombstonedCopy } from './tombstones.ts'
+import { type Copy, cancel, isBeingDeleted, onGone, type TrimMessage, trimsForget, unverify } from './trim.ts'
 
 /** Store replies and operator requests. */
 export type GcEvent =
@@ -90,7 +82,7 @@ export type GcEvent =
   /** A peer's report, converted to this member's clock. */
   | { type: 'attendance'; members: readonly Attended[] }
   /**
-   * `gc --now`: collect unclaimed blocks and release surplus replicas without delay. `isStuck`: an earlier
+   * `gc --now`: collect unclaimed blocks and trim surplus replicas without delay. `isStuck`: an earlier
    * request has stopped making progress.
    */
   | { type: 'collect-now'; isStuck?: boolean }
@@ -98,7 +90,7 @@ export type GcEvent =
   | { type: 'free-space'; isShort: boolean; isNearlyFull?: boolean }
 
 export type GcAction = SurplusAction | ClaimSyncAction | CollectAction
-export type GcMessage = ReleaseMessage | ClaimSyncMessage | CollectMessage
+export type GcMessage = TrimMessage | ClaimSyncMessage | CollectMessage
 
 export interface Gc {
   readonly surplus: Surplus
@@ -146,7 +138,7 @@ export function onGcEvent(state: Gc, deps: GcContext, event: GcEvent, nowMs: num
     case 'verified':
       return onCopiesVerified(surplus, claiming, deps, event, nowMs)
     case 'gone':
-      onGone(surplus.releases, event.keys)
+      onGone(surplus.trims, event.keys)
       for (const key of event.keys) forgetMergedClaims(deps.reconciler, key)
       return []
     case 'claims-taken':
@@ -190,7 +182,7 @@ export function onGcMessage(
   switch (message.type) {
     case 'release':
     case 'promise':
-      return onReleaseMessage(state.surplus, deps, from, message)
+      return onTrimMessage(state.surplus, deps, from, message)
     case 'more-claims':
       return onMoreClaims(state.claiming, from, message)
     case 'gc-query-batch':
@@ -202,7 +194,7 @@ export function onGcMessage(
 /** Ensures that a replica about to be deleted is not promised, even if it was just verified. */
 function collected({ surplus }: Gc, actions: CollectAction[]): CollectAction[] {
   for (const action of actions) {
-    if (action.type === 'collect') for (const { key } of action.copies) unverify(surplus.releases, key)
+    if (action.type === 'collect') for (const { key } of action.copies) unverify(surplus.trims, key)
   }
   return actions
 }
@@ -212,26 +204,26 @@ export function onDiffering({ claiming }: Gc, from: PeerId, blocks: readonly Cla
   claimsDiffer(claiming, from, blocks)
 }
 
-/** Cancels any pending release or collection of blocks that are needed or being changed. */
+/** Cancels any pending trim or collection of blocks that are needed or being changed. */
 export function cancelDeletion({ surplus, collecting }: Gc, keys: readonly BlockKey[]): void {
   for (const key of keys) {
-    cancel(surplus.releases, key)
+    cancel(surplus.trims, key)
     exemptBlock(collecting, key)
   }
 }
 
 /** A replica was quarantined as corrupt. */
 export function onLost({ surplus }: Gc, key: BlockKey): void {
-  unverify(surplus.releases, key)
+  unverify(surplus.trims, key)
 }
 
 export function gcForget({ surplus, claiming }: Gc, peer: PeerId): void {
-  releasesForget(surplus.releases, peer)
+  trimsForget(surplus.trims, peer)
   claimSyncForget(claiming, peer)
 }
 
-export function isBeingReleased({ surplus }: Gc, key: BlockKey): boolean {
-  return isBeingDeleted(surplus.releases, key)
+export function isBeingTrimmed({ surplus }: Gc, key: BlockKey): boolean {
+  return isBeingDeleted(surplus.trims, key)
 }
 
 const EVENTS: readonly string[] = [

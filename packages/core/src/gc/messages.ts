@@ -4,7 +4,7 @@ import { bytes, hex, list, struct, type Tagged, tagged, varint } from '../base/c
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { registerCodec } from '../claims/claim.ts'
 import { replicasCodec } from '../placement/partition.ts'
-import { RUN_ID_BYTES } from './release.ts'
+import { RUN_ID_BYTES } from './trim.ts'
 
 const number = { runId: hex(RUN_ID_BYTES), round: varint }
 
@@ -12,7 +12,7 @@ const number = { runId: hex(RUN_ID_BYTES), round: varint }
 const groupCodec = struct({
   replicas: replicasCodec,
   forS: varint,
-  claims: list(registerCodec, LIMITS.releaseClaims),
+  claims: list(registerCodec, LIMITS.trimClaims),
   keys: list(blockKeyCodec, LIMITS.collectMany)
 })
 

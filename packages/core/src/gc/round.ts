@@ -7,8 +7,8 @@ import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { type Holders, onlineMembers, onlineStoringMembers, reachableHolders } from '../placement/holders.ts'
-import type { Copy } from './release.ts'
-import { allUnclaimed, moveToEnd, type Sweep, type UnclaimedBlock } from './sweep.ts'
+import { allUnclaimed, moveToEnd, type Scan, type UnclaimedBlock } from './scan.ts'
+import type { Copy } from './trim.ts'
 
 interface QueriedCopy extends Copy {
   /** The slot's acting holders, and those of them that have agreed. */
@@ -22,7 +22,7 @@ interface QueriedCopy extends Copy {
 export interface RoundState {
   readonly self: PeerId
   readonly config: DataConfig
-  readonly sweep: Sweep
+  readonly scan: Scan
   readonly queried: Map<BlockKey, QueriedCopy>
   /** The last round got no quorum, so the next also queries blocks that other holders should query. */
   isStuck: boolean
@@ -52,10 +52,10 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
   const round: Round = { queries: new Map(), full: new Set(), alone: [] }
   const later: UnclaimedBlock[] = []
   const passed: BlockKey[] = []
-  for (const unclaimed of allUnclaimed(state.sweep)) {
+  for (const unclaimed of allUnclaimed(state.scan)) {
     if (state.queried.size >= LIMITS.collectAsked || passed.length >= LIMITS.collectAsked) break
     const { key, replicas, claims, sinceMs } = unclaimed
-    if (nowMs - sinceMs < state.config.collectGraceMs || claims.length > LIMITS.releaseClaims) continue
+    if (nowMs - sinceMs < state.config.collectGraceMs || claims.length > LIMITS.trimClaims) continue
     const first = reachableHolders(network.holders, slotOf(key), replicas)[0]
     const isOurs = first === state.self || unclaimed.alike !== undefined
     if (!isOurs) later.push(unclaimed)
@@ -63,9 +63,9 @@ export function selectRound(state: RoundState, network: Network, nowMs: number):
     passed.push(key)
   }
   const isBlocked = passed.length >= LIMITS.collectAsked && state.queried.size < LIMITS.collectPerMember
-  if (isBlocked) for (const key of passed) moveToEnd(state.sweep, key)
+  if (isBlocked) for (const key of passed) moveToEnd(state.scan, key)
   // In a backlog, each holder is at another position, so the first holder's query may be far away.
-  if (state.queried.size > 0 && !state.isStuck && state.sweep.backlogSinceMs === undefined) return round
+  if (state.queried.size > 0 && !state.isStuck && state.scan.backlogSinceMs === undefined) return round
   for (const unclaimed of later) add(state, round, network, { unclaimed, nowMs })
   return round
 }

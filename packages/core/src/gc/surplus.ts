@@ -1,6 +1,6 @@
 /**
  * Trimming policy for surplus replicas. They are retained for a long time while there is free space,
- * otherwise only until their holders have proved stable. Before a release, N holders must have confirmed that
+ * otherwise only until their holders have proved stable. Before a trim, N holders must have confirmed that
  * they have the whole slot, or be too full to complete it, and no local read or write may involve the block.
  * Deletion is rate-limited.
  */
@@ -32,32 +32,32 @@ import {
   attemptsDeadline,
   type Copy,
   cancel,
-  createReleases,
+  createTrims,
   expireAttempts,
   onPromise,
-  onRelease,
+  onTrim,
   onVerified,
   openAttempt,
-  type ReleaseAction,
-  type ReleaseMessage,
-  type ReleaseRequest,
-  type Releases
-} from './release.ts'
+  type TrimAction,
+  type TrimMessage,
+  type TrimRequest,
+  type Trims
+} from './trim.ts'
 
 /** Full scans of the surplus replicas per retention period. */
 const SCANS_PER_RETENTION = 64
 
 export type SurplusAction =
-  | ReleaseAction
+  | TrimAction
   /** List the replicas of these places, with their claims. Reply with `copies`. */
   | { type: 'list-copies'; token: number; partitions: { slot: number; replicas: number }[]; limit: number }
 
 export interface Surplus {
   readonly config: DataConfig
-  readonly releases: Releases
+  readonly trims: Trims
   /** When each place was first seen to have surplus replicas, in the order in which they are tried. */
   readonly sinceMs: Map<Partition, number>
-  /** Places in backoff after a failed release, and until when. */
+  /** Places in backoff after a failed trim, and until when. */
   readonly restUntilMs: Map<Partition, number>
   /** The token and places of the pending listing. */
   gathering: number | undefined
@@ -87,46 +87,46 @@ export function createSurplus(self: PeerId, runId: string, config: DataConfig): 
     viewVersion: -1,
     isShort: false
   }
-  return { config, releases: createReleases(self, runId, config), ...maps, ...schedule }
+  return { config, trims: createTrims(self, runId, config), ...maps, ...schedule }
 }
 
 /** Expires timed-out attempts, and starts the next one when it is due. */
 export function surplusTick(state: Surplus, deps: GcContext, nowMs: number): SurplusAction[] {
-  const { releases, config } = state
+  const { trims, config } = state
   const { reconciler, holders } = deps
   if (state.viewVersion !== holders.version) {
     state.viewVersion = holders.version
-    for (const { key, replicas } of releases.copies.values()) {
-      if (actingHolders(holders, slotOf(key), replicas).includes(releases.self)) cancel(releases, key)
+    for (const { key, replicas } of trims.copies.values()) {
+      if (actingHolders(holders, slotOf(key), replicas).includes(trims.self)) cancel(trims, key)
     }
   }
-  for (const partition of expireAttempts(releases, nowMs)) postponePartition(state, partition, nowMs)
+  for (const partition of expireAttempts(trims, nowMs)) postponePartition(state, partition, nowMs)
   if (nowMs < state.nextRoundMs || reconciler.surplusPartitions.size + state.sinceMs.size === 0) return []
-  state.nextRoundMs = nowMs + config.releaseIntervalMs
+  state.nextRoundMs = nowMs + config.trimIntervalMs
   record(state, reconciler, nowMs)
-  const isAtWork = state.gathering !== undefined || releases.copies.size > 0
-  if (isAtWork || !isPeerOnline(holders, releases.self)) return []
+  const isAtWork = state.gathering !== undefined || trims.copies.size > 0
+  if (isAtWork || !isPeerOnline(holders, trims.self)) return []
   const partitions = readyPartitions(state, deps, nowMs)
   if (partitions.length === 0) {
     // Replicas that only await confirmation are rechecked soon; those in retention, less often.
     const checkMs = isAnyDue(state, reconciler, nowMs) ? 0 : retentionMs(state) / SCANS_PER_RETENTION
-    state.nextRoundMs = nowMs + Math.max(config.releaseIntervalMs, checkMs)
+    state.nextRoundMs = nowMs + Math.max(config.trimIntervalMs, checkMs)
     return []
   }
   state.gathering = state.nextToken++
   state.gathered = partitions.map(partitionOf)
-  return [{ type: 'list-copies', token: state.gathering, partitions, limit: LIMITS.releaseKeys }]
+  return [{ type: 'list-copies', token: state.gathering, partitions, limit: LIMITS.trimKeys }]
 }
 
 export function surplusDeadline(
-  { releases, sinceMs, nextRoundMs }: Surplus,
+  { trims, sinceMs, nextRoundMs }: Surplus,
   { surplusPartitions }: Reconciler
 ): number {
   const roundMs = surplusPartitions.size + sinceMs.size === 0 ? Number.POSITIVE_INFINITY : nextRoundMs
-  return Math.min(attemptsDeadline(releases), roundMs)
+  return Math.min(attemptsDeadline(trims), roundMs)
 }
 
-/** `gc --now`: releases the current surplus replicas as soon as possible. */
+/** `gc --now`: trims the current surplus replicas as soon as possible. */
 export function expediteSurplus(state: Surplus, { surplusPartitions }: Reconciler, nowMs: number): void {
   for (const partition of surplusPartitions.keys()) state.sinceMs.set(partition, Number.NEGATIVE_INFINITY)
   scanSoon(state, nowMs)
@@ -138,11 +138,11 @@ export function recordFreeSpace(state: Surplus, isShort: boolean, nowMs: number)
 }
 
 function scanSoon(state: Surplus, nowMs: number): void {
-  state.nextRoundMs = Math.min(state.nextRoundMs, nowMs + state.config.releaseIntervalMs)
+  state.nextRoundMs = Math.min(state.nextRoundMs, nowMs + state.config.trimIntervalMs)
 }
 
-function retentionMs({ config: { releaseAfterMs, releaseShortMs }, isShort }: Surplus): number {
-  return isShort ? Math.min(releaseShortMs, releaseAfterMs) : releaseAfterMs
+function retentionMs({ config: { trimAfterMs, trimShortMs }, isShort }: Surplus): number {
+  return isShort ? Math.min(trimShortMs, trimAfterMs) : trimAfterMs
 }
 
 /** Also moves the partition to the end of the queue, so that those that keep failing starve no others. */
@@ -150,7 +150,7 @@ function postponePartition(state: Surplus, partition: Partition, nowMs: number):
   const sinceMs = state.sinceMs.get(partition)
   state.sinceMs.delete(partition)
   if (sinceMs !== undefined) state.sinceMs.set(partition, sinceMs)
-  state.restUntilMs.set(partition, nowMs + state.config.releaseRetryMs)
+  state.restUntilMs.set(partition, nowMs + state.config.trimRetryMs)
 }
 
 /** Records when each place was first seen to have surplus replicas. */
@@ -174,7 +174,7 @@ function readyPartitions(state: Surplus, deps: GcContext, nowMs: number) {
   const minAgeMs = retentionMs(state)
   const partitions: { slot: number; replicas: number }[] = []
   for (const [partition, surplusSinceMs] of sinceMs) {
-    if (partitions.length === LIMITS.releaseKeys) break
+    if (partitions.length === LIMITS.trimKeys) break
     const settled = reconciler.surplusPartitions.get(partition)?.settled
     if (settled === undefined || nowMs - surplusSinceMs < minAgeMs || restUntilMs.has(partition)) continue
     const { slot, replicas } = fromPartition(partition)
@@ -197,7 +197,7 @@ export interface ListedCopies {
   guardians?: ReadonlyMap<BlockKey, readonly PeerId[]> | undefined
 }
 
-/** Opens an attempt for the releasable replicas. */
+/** Opens an attempt for the trimmable replicas. */
 export function onCopies(
   state: Surplus,
   deps: GcContext,
@@ -206,8 +206,8 @@ export function onCopies(
 ): SurplusAction[] {
   if (listed.token !== state.gathering) return []
   state.gathering = undefined
-  const asking: ReleaseRequest[] = []
-  if (listed.copies.length < LIMITS.releaseKeys) {
+  const asking: TrimRequest[] = []
+  if (listed.copies.length < LIMITS.trimKeys) {
     // Back off from a place whose replicas are all protected by a mirror.
     const found = new Set(
       listed.copies.map(({ key, replicas }) => partitionOf({ slot: slotOf(key), replicas }))
@@ -215,10 +215,10 @@ export function onCopies(
     for (const partition of state.gathered)
       if (!found.has(partition)) postponePartition(state, partition, nowMs)
   }
-  for (const copy of listed.copies.slice(0, LIMITS.releaseKeys)) {
+  for (const copy of listed.copies.slice(0, LIMITS.trimKeys)) {
     const partition = partitionOf({ slot: slotOf(copy.key), replicas: copy.replicas })
     const others = onlyCounted(deps.holders, actingHolders(deps.holders, slotOf(copy.key), copy.replicas))
-    const isStray = deps.reconciler.surplusPartitions.has(partition) && !others.includes(state.releases.self)
+    const isStray = deps.reconciler.surplusPartitions.has(partition) && !others.includes(state.trims.self)
     if (!isStray || isInTransfer(deps, copy.key)) continue
     const confirmed = listed.sleepers?.get(copy.key) ?? []
     const sleeping = sleepingHolders(deps.holders, slotOf(copy.key), copy.replicas)
@@ -229,7 +229,7 @@ export function onCopies(
       asking.push({ copy, others, asleep, guardians })
     else postponePartition(state, partition, nowMs)
   }
-  return openAttempt(state.releases, asking, nowMs)
+  return openAttempt(state.trims, asking, nowMs)
 }
 
 /** Whether the block is being fetched or is part of an unfinished put. */
@@ -239,19 +239,19 @@ function isInTransfer({ fetches, writes }: GcContext, key: BlockKey): boolean {
   return false
 }
 
-export function onReleaseMessage(
+export function onTrimMessage(
   state: Surplus,
   { holders }: GcContext,
   from: PeerId,
-  message: ReleaseMessage
+  message: TrimMessage
 ): SurplusAction[] {
-  const { releases } = state
-  if (message.type === 'promise') return onPromise(releases, from, message)
+  const { trims } = state
+  if (message.type === 'promise') return onPromise(trims, from, message)
   // A leaving member's replicas will disappear, so it promises nothing.
-  if (!isPeerOnline(holders, releases.self)) return []
-  return onRelease(releases, from, message, ({ key, replicas }) => {
+  if (!isPeerOnline(holders, trims.self)) return []
+  return onTrim(trims, from, message, ({ key, replicas }) => {
     const order = holders.placement.order(slotOf(key), replicas + LIMITS.standIns)
-    const [own, other] = [order.indexOf(releases.self), order.indexOf(from)]
+    const [own, other] = [order.indexOf(trims.self), order.indexOf(from)]
     return own >= 0 && (other < 0 || own < other)
   })
 }
@@ -264,16 +264,16 @@ export function onCopiesVerified(
   verified: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> },
   nowMs: number
 ): (SurplusAction | ClaimSyncAction)[] {
-  const { releases } = state
-  if (!isPeerOnline(holders, releases.self)) {
-    releases.checks.delete(verified.token)
+  const { trims } = state
+  if (!isPeerOnline(holders, trims.self)) {
+    trims.checks.delete(verified.token)
     return []
   }
-  const { actions, unpromised } = onVerified(releases, verified)
+  const { actions, unpromised } = onVerified(trims, verified)
   if (unpromised === undefined) return actions
   const { from, absent, lacking, more } = unpromised
   for (const { key, replicas } of reconciler.isNearlyFull ? [] : absent) {
-    if (!mayFetch(holders, releases.self, slotOf(key), replicas)) continue
+    if (!mayFetch(holders, trims.self, slotOf(key), replicas)) continue
     want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
   }
   claimsDiffer(

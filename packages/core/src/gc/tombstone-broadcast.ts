@@ -115,7 +115,7 @@ export function recordCollected(
     const isDue =
       copy.forMs < deps.config.keepEndedMs ? isBroadcast : broadcast.includesOld || isHandedBack(copy)
     if (isExpired(copy)) expiredCopies.push(copy)
-    else if (isDue && copy.isSettled !== true && copy.claims.length <= LIMITS.releaseClaims)
+    else if (isDue && copy.isSettled !== true && copy.claims.length <= LIMITS.trimClaims)
       broadcast.queue.push(copy)
   }
   expiredCopies.push(...spent.filter(isExpired))

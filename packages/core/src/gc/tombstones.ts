@@ -11,7 +11,7 @@ import type { DataConfig } from '../base/config.ts'
 import { REPLICAS_MAX } from '../claims/claim.ts'
 import { actingHolders, type Holders } from '../placement/holders.ts'
 import { partitionOf } from '../placement/partition.ts'
-import type { Copy } from './release.ts'
+import type { Copy } from './trim.ts'
 
 /** A block with tombstones, and the age of the youngest as known to this member. */
 export interface TombstonedCopy extends Copy {

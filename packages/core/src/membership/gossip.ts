@@ -190,12 +190,12 @@ export function declareDead(
   }
   const member = state.table.known.get(id)?.member
   if (member === undefined || member.incarnation !== incarnation || !isOnline(member.state)) return
-  markDead(state, id, nowMs)
+  setDead(state, id, nowMs)
   enqueueRumour(state.rumours, { type: 'dead', id, incarnation })
 }
 
 /** Records the death of a known member without a rumour. A table sync passes it on only as a suspicion. */
-export function markDead(state: Membership, id: PeerId, nowMs: number): void {
+export function setDead(state: Membership, id: PeerId, nowMs: number): void {
   const { member } = state.table.known.get(id) as Known
   clearSuspicion(state, id)
   updateMember(state, { ...member, state: 'dead' }, nowMs)

@@ -5,7 +5,7 @@
  * It does not gossip that verdict, because it is probably the one that is cut off.
  */
 import type { PeerId } from '../base/block.ts'
-import { markDead } from './gossip.ts'
+import { setDead } from './gossip.ts'
 import { isSmall } from './neighbours.ts'
 import { isDistant, ROUTER_QUEUE_MS, requestSlackMs } from './round-trips.ts'
 import { type Isolation, type Membership, onlineCount } from './state.ts'
@@ -45,7 +45,7 @@ export function tickIsolation(state: Membership, nowMs: number): void {
     if (dueMs <= nowMs) overdue.push(id)
     else isolation.dueMs = Math.min(isolation.dueMs, dueMs)
   }
-  if (2 * overdue.length >= onlineCount(state)) for (const id of overdue) markDead(state, id, nowMs)
+  if (2 * overdue.length >= onlineCount(state)) for (const id of overdue) setDead(state, id, nowMs)
 }
 
 /** A probe and its ack may each wait in a queue, unless the member is near and has closed its connection. */

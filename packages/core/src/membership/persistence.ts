@@ -37,14 +37,14 @@ export function persistMembers(state: Membership, nowMs: number): void {
   })
 }
 
-export function sweepMs(config: Config): number {
+export function pruneIntervalMs(config: Config): number {
   return Math.min(config.forgetMs / 16, 3_600_000) // the maximum delay in expiring a member
 }
 
 /** Excludes long-gone members from table sync, and later drops them. Dead ones are still dialled. */
-export function sweep(state: Membership, nowMs: number): void {
+export function pruneMembers(state: Membership, nowMs: number): void {
   const { forgetMs } = state.config
-  state.sweepDueMs = nowMs + sweepMs(state.config)
+  state.pruneDueMs = nowMs + pruneIntervalMs(state.config)
   const expired: KeptMember[] = []
   for (const [id, known] of [...state.table.known]) {
     if (isOnline(known.member.state)) continue

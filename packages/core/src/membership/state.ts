@@ -111,7 +111,7 @@ export interface Membership {
   keptOf: number
   /** Whether a peer has joined or left since then. */
   hasUnsavedMember: boolean
-  sweepDueMs: number
+  pruneDueMs: number
   /** Lifeguard's local health multiplier (§4.1): 0 when healthy; higher values slow probing down. */
   health: number
   left: boolean

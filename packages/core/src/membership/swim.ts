@@ -28,7 +28,7 @@ import { checkMetadata, isOnline, type Member, type MemberMetadata } from './mem
 import type { Gossip } from './messages.ts'
 import { isNeighbour } from './neighbours.ts'
 import { onPath, onPathFailed, onPathLost, searchDiscovered, tickSearches } from './path-search.ts'
-import { persistMembers, sweep, sweepMs } from './persistence.ts'
+import { persistMembers, pruneIntervalMs, pruneMembers } from './persistence.ts'
 import {
   createProbing,
   discardProbes,
@@ -167,7 +167,7 @@ export function createMembership(options: MembershipOptions, nowMs: number): Mem
     keptMs: Number.NEGATIVE_INFINITY,
     keptOf: 0,
     hasUnsavedMember: false,
-    sweepDueMs: nowMs + sweepMs(config),
+    pruneDueMs: nowMs + pruneIntervalMs(config),
     health: 0,
     left: false,
     out: []
@@ -207,7 +207,7 @@ export function deadline(state: Membership): number {
     state.isolation.dueMs,
     state.newsDueMs,
     state.persistDueMs,
-    state.sweepDueMs
+    state.pruneDueMs
   )
 }
 
@@ -385,7 +385,7 @@ function tick(state: Membership, nowMs: number): void {
   }
   if (nowMs >= state.newsDueMs) pushRumours(state, nowMs)
   if (nowMs >= state.persistDueMs) persistMembers(state, nowMs)
-  if (nowMs >= state.sweepDueMs) sweep(state, nowMs)
+  if (nowMs >= state.pruneDueMs) pruneMembers(state, nowMs)
 }
 
 function tickSuspicions(state: Membership, nowMs: number): void {
@@ -427,7 +427,7 @@ function recoverFromStall(state: Membership, lateMs: number, nowMs: number): voi
   // Move all other overdue deadlines to now. Otherwise each queued event would look like another stall.
   state.newsDueMs = Math.max(state.newsDueMs, nowMs)
   state.persistDueMs = Math.max(state.persistDueMs, nowMs)
-  state.sweepDueMs = Math.max(state.sweepDueMs, nowMs)
+  state.pruneDueMs = Math.max(state.pruneDueMs, nowMs)
   state.reservations.dueMs = Math.max(state.reservations.dueMs, nowMs)
   state.searchesDueMs = Math.max(state.searchesDueMs, nowMs)
   state.isolation.dueMs = Math.max(state.isolation.dueMs, nowMs)

@@ -23,7 +23,7 @@ import {
   type Refs
 } from './state.ts'
 import { directoryRecord, ensureRef, isStoredBy, knownRef, type LocalRef } from './table.ts'
-import { advanceMark, type CatchUp, latestMark, type PeerCopy } from './voter-state.ts'
+import { advanceCounter, type CatchUp, latestCounter, type PeerCopy } from './voter-state.ts'
 
 /** Interval between checks and between retransmissions, ms. */
 const CHECK_MS = 1_000
@@ -149,8 +149,8 @@ function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction
   if (!isBehind) return actions
   // The write that ends the catch-up on disk follows those of all entries and floors.
   voter.isBehind = false
-  advanceMark(voter)
-  voter.lineage = `${voter.start}${latestMark(voter).count}`
+  advanceCounter(voter)
+  voter.lineage = `${voter.start}${latestCounter(voter).count}`
   return [...actions, ...persistDue(refs, Number.POSITIVE_INFINITY)]
 }
 

@@ -1,7 +1,7 @@
 /**
  * Whether this node counts in a quorum. After a start it does once a majority of the group has answered its
- * mark (`rollback-check.ts`). After a rollback it does once it has caught up (`catch-up.ts`). Votes, reads,
- * lookups, listings and confirmations all pass through here, and so does the node's own entry.
+ * counter (`rollback-check.ts`). After a rollback it does once it has caught up (`catch-up.ts`). Votes,
+ * reads, lookups, listings and confirmations all pass through here, and so does the node's own entry.
  */
 import type { PeerId } from '../base/block.ts'
 import { onlineMembers } from '../placement/holders.ts'

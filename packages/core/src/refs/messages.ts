@@ -20,7 +20,7 @@ import { DIRECTORY_MESSAGES } from './directory-messages.ts'
 import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
 import { PREDECESSORS_MAX, REF_BYTES_MAX } from './rules/record.ts'
-import { historyCodec, markCodec, signedMarkCodec } from './rules/rollback-detection.ts'
+import { counterCodec, historyCodec, signedCounterCodec } from './rules/rollback-detection.ts'
 
 /** Refs per anti-entropy page, at 40 bytes each. */
 export const REF_PAGE = 1_000
@@ -73,10 +73,10 @@ export const REF_MESSAGES = {
   'ref-next': tagged(89, { after: id }),
   'ref-want': tagged(90, { ids: list(id, REF_PAGE) }),
   // Tags 91 and 92 were those of 0.2.0's rollback detection.
-  /** Rollback detection: announces the sender's history, whose last mark is signed. */
+  /** Rollback detection: announces the sender's history, whose last counter is signed. */
   'ref-mark': tagged(97, { history: historyCodec, signature: bytes(SIGNATURE_BYTES), isBehind: bool }),
-  /** Answers the announcement of `mark` with the mark that the sender had stored before. */
-  'ref-marked': tagged(98, { mark: markCodec, previous: optional(signedMarkCodec) }),
+  /** Answers the announcement of `counter` with the counter that the sender had stored before. */
+  'ref-marked': tagged(98, { counter: counterCodec, previous: optional(signedCounterCodec) }),
   /** Lists the refs that the receiver stores, of one owner or of all. */
   'ref-list': tagged(93, LIST_REQUEST),
   'ref-listed': tagged(94, { token: varint, records: list(known, 512), next: optional(id) }),

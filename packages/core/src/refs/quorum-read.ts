@@ -130,8 +130,12 @@ function startQuorumRead(
   if (refs.reads.size >= READS_MAX) return readResult(refs, context, pending, false)
   refs.reads.set(options.request, pending)
   countSelf(refs, context, pending)
-  const marks = pending.own === 'checking' ? announce(refs, context) : []
-  return [...marks, ...queryMore(refs, context, pending), ...tryFinishRead(refs, context, pending, true)]
+  const announcements = pending.own === 'checking' ? announce(refs, context) : []
+  return [
+    ...announcements,
+    ...queryMore(refs, context, pending),
+    ...tryFinishRead(refs, context, pending, true)
+  ]
 }
 
 /** Counts this node's own entry by the same rule as a peer's answer. Returns whether that has changed. */

@@ -35,7 +35,13 @@ import { advanceUpdate, onRefused, onUpdatePersisted, onVote } from './proposer.
 import { onEntryReply, onUnchanged, quorumReadTick, REJOIN_MS, startDraft, startRead } from './quorum-read.ts'
 import { dueReconfigurations } from './reconfiguration-schedule.ts'
 import { onLookup, onRegister, onRegistered, onReplyNotStored, registerAndPropose } from './registration.ts'
-import { onMark, onMarked, onVoterSaved, rollbackCheckDeadline, rollbackCheckTick } from './rollback-check.ts'
+import {
+  onCounter,
+  onCounterStored,
+  onVoterSaved,
+  rollbackCheckDeadline,
+  rollbackCheckTick
+} from './rollback-check.ts'
 import { createNodeRoster } from './roster.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
@@ -106,7 +112,7 @@ export function createRefs(
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
     voter: createVoterState(options, options.restored !== undefined || Boolean(options.lost?.length), nowMs),
     deferred: [],
-    markReplies: [],
+    counterReplies: [],
     startedMs: nowMs,
     updates: new Map(),
     reads: new Map(),
@@ -265,9 +271,9 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
     case 'ref-unchanged':
       return onUnchanged(refs, context, from, message.token)
     case 'ref-mark':
-      return onMark(refs, context, from, message)
+      return onCounter(refs, context, from, message)
     case 'ref-marked':
-      return onMarked(refs, context, from, message)
+      return onCounterStored(refs, context, from, message)
     case 'ref-push': {
       const { token, entry } = message
       const after = token === undefined ? undefined : ({ type: 'taken', to: from, token } as const)

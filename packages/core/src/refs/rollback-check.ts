@@ -1,22 +1,22 @@
 /**
- * The exchange of marks (`rules/rollback-detection.ts`). A node announces its history after each start, and
- * again from time to time while it votes, so that a snapshot of a running node is detected too. A witness
- * syncs the mark before it answers. Requests that arrive before the answers are deferred.
+ * The exchange of rollback counters (`rules/rollback-detection.ts`). A node announces its history after each
+ * start, and again from time to time while it votes, so that a snapshot of a running node is detected too. A
+ * witness syncs the counter before it answers. Requests that arrive before the answers are deferred.
  */
 import type { PeerId } from '../base/block.ts'
 import { evictOldest } from '../base/lru.ts'
 import { onlineMembers } from '../placement/holders.ts'
 import { canWitness, STRAGGLER_WAIT_MS } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
-import { includesMark, MARKS_MAX, markStatement, withMark } from './rules/rollback-detection.ts'
+import { COUNTERS_MAX, counterStatement, includesCounter, withCounter } from './rules/rollback-detection.ts'
 import { nextRetryMs } from './rules/update.ts'
 import type { AfterPersist, DeferredRequest, LoopbackContext, RefAction, RefContext, Refs } from './state.ts'
-import { advanceMark, fallBehind, latestMark, voterStateBytes, witnessOf } from './voter-state.ts'
+import { advanceCounter, fallBehind, latestCounter, voterStateBytes, witnessOf } from './voter-state.ts'
 
-/** Interval between the marks of a node that votes, ms. Each costs a sync on every witness. */
-export const MARK_INTERVAL_MS = 10_000
+/** Interval between the counters of a node that votes, ms. Each costs a sync on every witness. */
+export const COUNTER_INTERVAL_MS = 10_000
 /** In a large network the interval grows by witness instead, which bounds the syncs of each node, ms. */
-const MARK_MS_PER_WITNESS = 1_000
+const COUNTER_MS_PER_WITNESS = 1_000
 /** Up to this size, every node of a private network is a witness. Beyond it only fellow voters are. */
 const ALL_WITNESS_NODES = 32
 /** Delay after a failed write, ms. */
@@ -49,19 +49,19 @@ function resumeDeferred(refs: Refs, context: LoopbackContext): RefAction[] {
 
 export function rollbackCheckTick(refs: Refs, context: LoopbackContext): RefAction[] {
   const { voter } = refs
-  if (voter.hasVoted && context.nowMs >= voter.markAtMs) {
+  if (voter.hasVoted && context.nowMs >= voter.advanceAtMs) {
     voter.hasVoted = false
-    if (voter.witnesses.size > 0) advanceMark(voter)
+    if (voter.witnesses.size > 0) advanceCounter(voter)
   }
   return [...announce(refs, context), ...resumeDeferred(refs, context)]
 }
 
 export function rollbackCheckDeadline({ voter }: Refs): number {
   const saveAtMs = voter.isSaving ? Number.POSITIVE_INFINITY : voter.saveAtMs
-  return Math.min(saveAtMs, voter.announceAtMs, voter.hasVoted ? voter.markAtMs : Number.POSITIVE_INFINITY)
+  return Math.min(saveAtMs, voter.announceAtMs, voter.hasVoted ? voter.advanceAtMs : Number.POSITIVE_INFINITY)
 }
 
-/** Writes the state if it has changed, and sends the latest durable mark to the witnesses that lack it. */
+/** Writes the state if it has changed, and sends the latest durable counter to the witnesses that lack it. */
 export function announce(refs: Refs, context: RefContext): RefAction[] {
   const { voter, table, roster } = refs
   const { holders, nowMs } = context
@@ -92,9 +92,9 @@ function save(refs: Refs, { nowMs }: RefContext): RefAction[] {
   voter.saveAtMs = Number.POSITIVE_INFINITY
   const { history, isBehind } = voter
   const token = refs.nextToken++
-  refs.afterPersist.set(token, { type: 'voter', history, isBehind, replies: refs.markReplies.splice(0) })
+  refs.afterPersist.set(token, { type: 'voter', history, isBehind, replies: refs.counterReplies.splice(0) })
   return [
-    { type: 'persist-boot', token, boot: latestMark(voter).count, bytes: voterStateBytes(voter), isBehind }
+    { type: 'persist-boot', token, boot: latestCounter(voter).count, bytes: voterStateBytes(voter), isBehind }
   ]
 }
 
@@ -107,67 +107,68 @@ export function onVoterSaved(
 ): RefAction[] {
   const { voter, table } = refs
   const { nowMs } = context
-  const mark = latestMark({ history })
+  const counter = latestCounter({ history })
   voter.isSaving = false
   if (!isDurable) voter.saveAtMs = nowMs + SAVE_RETRY_MS
-  else if (voter.announcement === undefined || latestMark(voter.announcement).count < mark.count) {
-    const signature = table.crypto.sign(markStatement(table.network, mark))
+  else if (voter.announcement === undefined || latestCounter(voter.announcement).count < counter.count) {
+    const signature = table.crypto.sign(counterStatement(table.network, counter))
     voter.announcement = { history, isBehind, signature }
-    voter.markAtMs = nowMs + Math.max(MARK_INTERVAL_MS, MARK_MS_PER_WITNESS * voter.witnesses.size)
+    voter.advanceAtMs = nowMs + Math.max(COUNTER_INTERVAL_MS, COUNTER_MS_PER_WITNESS * voter.witnesses.size)
     voter.announceAtMs = nowMs
     for (const witness of voter.witnesses.values()) witness.sendAtMs = nowMs
   }
   return [...replies, ...rollbackCheckTick(refs, context)]
 }
 
-/** Stores a peer's mark if its history includes the previous one. Answers with the previous one. */
-export function onMark(
+/** Stores a peer's counter if its history includes the previous one. Answers with the previous one. */
+export function onCounter(
   refs: Refs,
   context: RefContext,
   from: PeerId,
   { history, signature, isBehind }: RefMessage & { type: 'ref-mark' }
 ): RefAction[] {
-  const { voter, markReplies } = refs
-  const mark = history.at(-1)
-  if (mark === undefined || markReplies.length >= DEFERRED_MAX) return []
-  const previous = voter.marks.get(from)
+  const { voter, counterReplies } = refs
+  const counter = history.at(-1)
+  if (counter === undefined || counterReplies.length >= DEFERRED_MAX) return []
+  const previous = voter.counters.get(from)
   const witness = witnessOf(voter, from)
-  // A peer that has just started may have dropped this node's mark, or lost it.
-  if (!witness.hasAnswered || previous?.start !== mark.start) witness.sendAtMs = voter.announceAtMs = 0
-  const reply = { type: 'send', to: from, message: { type: 'ref-marked', mark, previous } } as const
-  if (previous !== undefined && !includesMark(history, previous)) return [reply, ...announce(refs, context)]
+  // A peer that has just started may have dropped this node's counter, or lost it.
+  if (!witness.hasAnswered || previous?.start !== counter.start) witness.sendAtMs = voter.announceAtMs = 0
+  const reply = { type: 'send', to: from, message: { type: 'ref-marked', counter, previous } } as const
+  if (previous !== undefined && !includesCounter(history, previous))
+    return [reply, ...announce(refs, context)]
   witness.isBehind = isBehind
-  if (previous?.start !== mark.start || previous.count !== mark.count) {
-    voter.marks.delete(from)
-    voter.marks.set(from, { ...mark, signature })
-    evictOldest(voter.marks, MARKS_MAX)
+  if (previous?.start !== counter.start || previous.count !== counter.count) {
+    voter.counters.delete(from)
+    voter.counters.set(from, { ...counter, signature })
+    evictOldest(voter.counters, COUNTERS_MAX)
   }
   voter.saveAtMs = 0
-  markReplies.push(reply)
+  counterReplies.push(reply)
   return announce(refs, context)
 }
 
-export function onMarked(
+export function onCounterStored(
   refs: Refs,
   context: LoopbackContext,
   from: PeerId,
-  { mark, previous }: RefMessage & { type: 'ref-marked' }
+  { counter, previous }: RefMessage & { type: 'ref-marked' }
 ): RefAction[] {
   const { voter, table } = refs
   const witness = voter.witnesses.get(from)
-  if (witness === undefined || voter.announcement === undefined || mark.start !== voter.start) return []
+  if (witness === undefined || voter.announcement === undefined || counter.start !== voter.start) return []
   const isRolledBack =
     previous !== undefined &&
-    !includesMark(voter.history, previous) &&
-    table.crypto.verify(table.self, markStatement(table.network, previous), previous.signature)
+    !includesCounter(voter.history, previous) &&
+    table.crypto.verify(table.self, counterStatement(table.network, previous), previous.signature)
   if (isRolledBack) {
     // The lost run joins the history in the same write that records the rollback.
-    const { count } = latestMark(voter)
+    const { count } = latestCounter(voter)
     fallBehind(voter)
-    voter.history = withMark(voter.history, previous)
-    advanceMark(voter, count)
+    voter.history = withCounter(voter.history, previous)
+    advanceCounter(voter, count)
   }
   witness.hasAnswered = true
-  if (mark.count === latestMark(voter.announcement).count) witness.sendAtMs = Number.POSITIVE_INFINITY
+  if (counter.count === latestCounter(voter.announcement).count) witness.sendAtMs = Number.POSITIVE_INFINITY
   return rollbackCheckTick(refs, context)
 }

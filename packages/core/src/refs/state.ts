@@ -17,9 +17,9 @@ import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
 import { isListed } from './rules/directory.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
-import { type KnownRef, markForks, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
+import { flagForks, type KnownRef, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
-import type { Mark } from './rules/rollback-detection.ts'
+import type { Counter } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
 import {
   applyRecords,
@@ -125,7 +125,7 @@ export type AfterPersist =
   | { type: 'reply'; to: PeerId; message: RefMessage }
   /** The directory record with this hash is durable; if `adopted`, so are all names. */
   | { type: 'directory' | 'adopted'; hash: string }
-  | { type: 'voter'; history: Mark[]; isBehind: boolean; replies: RefAction[] }
+  | { type: 'voter'; history: Counter[]; isBehind: boolean; replies: RefAction[] }
 
 /** A request that waits for the rollback check. */
 export interface DeferredRequest {
@@ -146,8 +146,8 @@ export interface Refs {
   readonly gc: RefGc
   readonly voter: VoterState
   readonly deferred: DeferredRequest[]
-  /** Answers to marks, which are sent after the next write of the voter state. */
-  readonly markReplies: RefAction[]
+  /** Answers to counters, which are sent after the next write of the voter state. */
+  readonly counterReplies: RefAction[]
   readonly startedMs: number
   readonly updates: Map<number, Update>
   readonly reads: Map<number, QuorumRead>
@@ -273,7 +273,7 @@ export function learnRecords(
 
 /**
  * Takes a receipt of this node's own for its vote, if it is later. Unless the floor allows for it, such a
- * receipt proves a loss that no mark shows, such as the end of the write-ahead log.
+ * receipt proves a loss that no counter shows, such as the end of the write-ahead log.
  */
 function restoreVote({ table, voter, roster }: Refs, local: LocalRef, records: readonly KnownRef[]): boolean {
   const { ballot, entry } = local
@@ -313,5 +313,5 @@ export function mergePushedEntry(
 /** Verifies a peer's entry. Only in a private network is the peer trusted on which records are forks. */
 function readPeerEntry({ table, roster }: Refs, entry: RefEntryBytes): KnownRef[] {
   const records = verifyEntry(table, entry)
-  return roster === undefined ? records : markForks(records)
+  return roster === undefined ? records : flagForks(records)
 }

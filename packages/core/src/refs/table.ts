@@ -24,8 +24,8 @@ import { isListedEntry, isRegistrar } from './rules/directory.ts'
 import {
   emptyEntry,
   entryDigest,
+  flagForks,
   type KnownRef,
-  markForks,
   mergeEntry,
   type RefEntry,
   type RefEntryBytes,
@@ -109,7 +109,7 @@ export function loadRef(table: RefTable, bytes: Uint8Array, isVerified = false):
 
 function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'>): LocalRef {
   const state = decode(refStateCodec, bytes)
-  const records = markForks(readEntry(state.entry, table.network, table.crypto))
+  const records = flagForks(readEntry(state.entry, table.network, table.crypto))
   const [first] = records
   if (state.version !== REF_STATE_VERSION || first === undefined) {
     throw new CairnError('BAD_MESSAGE', 'refused ref: its file holds no record')

@@ -6,28 +6,28 @@ import { decode, encode, text } from '../base/codec.ts'
 import { CairnError } from '../base/errors.ts'
 import { evictOldest } from '../base/lru.ts'
 import {
-  type Mark,
-  type SignedMark,
+  type Counter,
+  type SignedCounter,
   VOTER_STATE_VERSION,
   voterStateCodec,
-  withMark
+  withCounter
 } from './rules/rollback-detection.ts'
 
-/** Peers to which a node announces its marks. */
+/** Peers to which a node announces its counters. */
 const WITNESSES_MAX = 4_096
 /** Follows the stored state of a node that has ever caught up. */
 const lineageCodec = text(32)
 
-/** Whether this node counts in a quorum. `checking`: online peers have yet to answer its mark. */
+/** Whether this node counts in a quorum. `checking`: online peers have yet to answer its counter. */
 export type Eligibility = 'counts' | 'checking' | 'abstains'
 
-/** A peer that stores this node's marks. */
+/** A peer that stores this node's counters. */
 export interface Witness {
   /** When the first announcement of this run was sent to it. */
   firstSentMs: number | undefined
   /** Whether it has answered in this run. */
   hasAnswered: boolean
-  /** When to send the latest mark again. Infinite once it has stored it. */
+  /** When to send the latest counter again. Infinite once it has stored it. */
   sendAtMs: number
   /** Whether its own last announcement said that it is catching up. */
   isBehind: boolean
@@ -65,21 +65,21 @@ export interface CatchUp {
 export interface VoterState {
   /** Random id of this run. */
   readonly start: string
-  /** Ends with this run's latest mark, which may not be durable yet. */
-  history: Mark[]
-  readonly marks: Map<PeerId, SignedMark>
+  /** Ends with this run's latest counter, which may not be durable yet. */
+  history: Counter[]
+  readonly counters: Map<PeerId, SignedCounter>
   /** Whether this node has lost state and not caught up yet. It then counts in no quorum. */
   isBehind: boolean
   /** Names the end of the last catch-up. What was stored in another lineage may be incomplete. */
   lineage: string
-  /** The latest durable mark. */
+  /** The latest durable counter. */
   announcement: Announcement | undefined
   /** When the state is to be written next. Infinite if it is unchanged. */
   saveAtMs: number
   isSaving: boolean
-  /** Whether this node has voted since its last mark, and the earliest time of the next. */
+  /** Whether this node has voted since its last counter, and the earliest time of the next. */
   hasVoted: boolean
-  markAtMs: number
+  advanceAtMs: number
   readonly witnesses: Map<PeerId, Witness>
   /** When to check for due announcements, and the membership version at the last check. */
   announceAtMs: number
@@ -88,7 +88,7 @@ export interface VoterState {
 }
 
 export interface Announcement {
-  history: Mark[]
+  history: Counter[]
   signature: Uint8Array
   isBehind: boolean
 }
@@ -106,20 +106,20 @@ export function createVoterState(
       hint: 'run that version'
     })
   }
-  const { history = [], marks = [], isBehind = false } = stored ?? {}
+  const { history = [], counters = [], isBehind = false } = stored ?? {}
   const lineage =
     from && from.offset < from.bytes.length ? decode(lineageCodec, from.bytes.subarray(from.offset)) : ''
   return {
     start,
     lineage,
     isBehind: isBehind || hasLostState,
-    history: withMark(history, { start, count: Math.max(boot, (history.at(-1)?.count ?? 0) + 1) }),
-    marks: new Map(marks.map(({ peer, mark }) => [peer, mark])),
+    history: withCounter(history, { start, count: Math.max(boot, (history.at(-1)?.count ?? 0) + 1) }),
+    counters: new Map(counters.map(({ peer, counter }) => [peer, counter])),
     announcement: undefined,
     saveAtMs: nowMs,
     isSaving: false,
     hasVoted: false,
-    markAtMs: nowMs,
+    advanceAtMs: nowMs,
     witnesses: new Map(),
     announceAtMs: nowMs,
     view: -1,
@@ -127,18 +127,18 @@ export function createVoterState(
   }
 }
 
-export function voterStateBytes({ isBehind, lineage, history, marks }: VoterState): Uint8Array {
-  const stored = [...marks].map(([peer, mark]) => ({ peer, mark }))
-  const state = encode(voterStateCodec, { version: VOTER_STATE_VERSION, isBehind, history, marks: stored })
+export function voterStateBytes({ isBehind, lineage, history, counters }: VoterState): Uint8Array {
+  const stored = [...counters].map(([peer, counter]) => ({ peer, counter }))
+  const state = encode(voterStateCodec, { version: VOTER_STATE_VERSION, isBehind, history, counters: stored })
   return lineage === '' ? state : encode(lineageCodec, lineage, state)
 }
 
-export const latestMark = ({ history }: Pick<VoterState, 'history'>): Mark => history.at(-1) as Mark
+export const latestCounter = ({ history }: Pick<VoterState, 'history'>): Counter => history.at(-1) as Counter
 
-/** Adds a mark, above `minCount` too, which is announced once it is durable. */
-export function advanceMark(voter: VoterState, minCount = 0): void {
-  const count = Math.max(latestMark(voter).count, minCount) + 1
-  voter.history = withMark(voter.history, { start: voter.start, count })
+/** Adds a counter, above `minCount` too, which is announced once it is durable. */
+export function advanceCounter(voter: VoterState, minCount = 0): void {
+  const count = Math.max(latestCounter(voter).count, minCount) + 1
+  voter.history = withCounter(voter.history, { start: voter.start, count })
   voter.saveAtMs = 0
 }
 
@@ -147,7 +147,7 @@ export function fallBehind(voter: VoterState): void {
   if (voter.isBehind) return
   voter.isBehind = true
   voter.catchUp = undefined
-  advanceMark(voter)
+  advanceCounter(voter)
 }
 
 /** Returns the witness, adding the peer if necessary. */

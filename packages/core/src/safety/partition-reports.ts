@@ -31,8 +31,11 @@ interface Estimate {
 
 export interface PartitionReport extends LocalPartition, Estimate {}
 
-/** The partitions that this node reports, as if the nodes in `without` were lost. */
-export function* reportedPartitions(
+/**
+ * Estimates the replica count of the partitions on this node, as if the nodes in `without` were lost. It
+ * leaves out those that another node counts, unless the holders may disagree on which of them does.
+ */
+export function* estimateReplicas(
   { reconciler: state, holders }: { reconciler: Reconciler; holders: Holders },
   without: ReadonlySet<PeerId>,
   nowMs = Number.POSITIVE_INFINITY

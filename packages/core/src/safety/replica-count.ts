@@ -22,7 +22,7 @@ import type { Fetches } from '../transfer/fetch.ts'
 import { arrivingBytesPerMs, isLineBound } from '../transfer/fetch-progress.ts'
 import { rateOf } from '../transfer/throughput.ts'
 import { isForwarded } from '../transfer/want-list.ts'
-import { countWithout, type PartitionReport, reportedPartitions } from './partition-reports.ts'
+import { countWithout, estimateReplicas, type PartitionReport } from './partition-reports.ts'
 import { etaOf } from './repair-eta.ts'
 
 export interface Count {
@@ -123,7 +123,7 @@ export function tally(context: TallyContext, { nowMs, without = NO_NODES, sample
   const arriving = total.wanted > 0 && isLineBound(fetches, nowMs) ? arrivingBytesPerMs(fetches, nowMs) : 0
   total.rate = Math.round(1_000 * arriving) || rateOf(fetches.repaired, nowMs)
   total.waitMs = vacantInMs(holders, nowMs)
-  for (const report of reportedPartitions(context, without, nowMs)) {
+  for (const report of estimateReplicas(context, without, nowMs)) {
     const { value, isSuspect, role } = report
     const short = isSuspect && sample !== undefined ? recounted(report, sample, without) : estimated(report)
     if (isSuspect && short.length === 0) add(total.unconfirmed, value)
@@ -179,7 +179,7 @@ function remainder(all: Count, part: Count): Count {
  * not counted; the caller looks them up by key.
  */
 export function atRiskPartitions(context: TallyContext, without: ReadonlySet<PeerId>): Partition[] {
-  const lost = [...reportedPartitions(context, without)].filter(
+  const lost = [...estimateReplicas(context, without)].filter(
     ({ below, copies }) => below > 0 && copies === 0
   )
   return lost.map(({ partition }) => partition).sort((a, b) => a - b)

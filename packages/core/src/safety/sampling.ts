@@ -4,7 +4,7 @@
 import { unconfirmedKeys } from '../anti-entropy/recent-writes.ts'
 import type { BlockKey } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { type PartitionReport, reportedPartitions } from './partition-reports.ts'
+import { estimateReplicas, type PartitionReport } from './partition-reports.ts'
 import type { TallyContext } from './replica-count.ts'
 
 /** Blocks per recount: four inquiries to each holder. */
@@ -28,7 +28,7 @@ export interface Selection {
  */
 export function selectSuspects(context: TallyContext, nowMs: number): Selection {
   const scatter = ({ partition }: PartitionReport): number => Math.imul(partition ^ nowMs, 0x9e3779b1) >>> 0
-  const all = [...reportedPartitions(context, new Set(), nowMs)].flatMap((report): Suspect[] => {
+  const all = [...estimateReplicas(context, new Set(), nowMs)].flatMap((report): Suspect[] => {
     const { partition, acting, changedMs, isSuspect } = report
     if (!isSuspect) return []
     const isShared = changedMs !== undefined && acting.includes(context.reconciler.self)

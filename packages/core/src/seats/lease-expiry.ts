@@ -18,10 +18,10 @@ import {
   hasReportedExpiry,
   isExpired,
   type Leases,
-  markOwnerOffline,
-  markOwnerOnline,
   recordDeletable,
-  recordOwnerClaim
+  recordOwnerClaim,
+  recordOwnerOffline,
+  recordOwnerOnline
 } from './leases.ts'
 import type { OwnedCopy, OwnedEvent, SeatAction } from './messages.ts'
 import type { SeatRules } from './rules.ts'
@@ -121,7 +121,7 @@ export function onOwned(
   const { leases, dropped, deleting } = expiry
   for (const id of event.owners) {
     if (context.isOnline(id)) continue
-    markOwnerOffline(leases, id, context.knownSinceMs(id) ?? nowMs, nowMs)
+    recordOwnerOffline(leases, id, context.knownSinceMs(id) ?? nowMs, nowMs)
     recordOwnerClaim(leases, id, nowMs)
   }
   for (const { owners } of event.copies) {
@@ -160,7 +160,7 @@ export function onDropped({ deleting }: LeaseExpiry, keys: readonly BlockKey[]):
  */
 export function onOwnerReturned({ leases, dropped }: LeaseExpiry, id: PeerId, nowMs: number): void {
   if (isExpired(leases, id, nowMs)) dropped.clear()
-  markOwnerOnline(leases, id)
+  recordOwnerOnline(leases, id)
 }
 
 /** Whether a listed block was just deleted here under the same claims. */

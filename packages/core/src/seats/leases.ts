@@ -51,12 +51,17 @@ export function leaseMs({ leaseLeastMs, leaseMostMs }: SeatRules, participationM
   return Math.min(leaseMostMs, Math.max(leaseLeastMs, participationMs))
 }
 
-export function markOwnerOnline({ offline }: Leases, id: PeerId): void {
+export function recordOwnerOnline({ offline }: Leases, id: PeerId): void {
   offline.delete(id)
 }
 
 /** Records that an owner is offline. An existing record keeps its earlier time. */
-export function markOwnerOffline({ offline }: Leases, id: PeerId, knownSinceMs: number, nowMs: number): void {
+export function recordOwnerOffline(
+  { offline }: Leases,
+  id: PeerId,
+  knownSinceMs: number,
+  nowMs: number
+): void {
   if (offline.has(id)) return
   offline.set(id, { knownSinceMs, sinceMs: nowMs, claimedMs: nowMs })
   if (offline.size <= OFFLINE_MAX) return

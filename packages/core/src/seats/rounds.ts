@@ -10,7 +10,7 @@ import { isSameSeating, type Seating } from '../placement/seating.ts'
 import { rangeOf } from './address-ranges.ts'
 import { absencesLearned, type Bootstrap, bootstrapTick, createBootstrap } from './bootstrap.ts'
 import { type ExpiryContext, expiryDeadline, expiryTick, onOwned, onOwnerReturned } from './lease-expiry.ts'
-import { adoptAbsences, leaseMs, markOwnerOffline } from './leases.ts'
+import { adoptAbsences, leaseMs, recordOwnerOffline } from './leases.ts'
 import type { OwnedEvent, SeatAction } from './messages.ts'
 import { forwardReports, renewReports } from './reports.ts'
 import { roundAt } from './round-timing.ts'
@@ -74,7 +74,7 @@ export function observeMember(rounds: Rounds, member: Member, nowMs: number): vo
     nowMs
   )
   if (isOnline(state)) onOwnerReturned(leaseExpiry, id, nowMs)
-  else markOwnerOffline(leaseExpiry.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
+  else recordOwnerOffline(leaseExpiry.leases, id, knownSinceMs(seats, id) ?? nowMs, nowMs)
 }
 
 function observeNat({ seats: { hidden } }: Rounds, member: Member): void {

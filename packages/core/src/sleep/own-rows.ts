@@ -127,11 +127,11 @@ function partsOf(heads: ListedSlot['heads']): Row['parts'] {
 }
 
 /** 32 bits of a slot's fingerprints, or 0 if it is empty. After a restart they show which rows are stale. */
-export function slotMarkOf({ byGroup }: Pick<LocalSummaries, 'byGroup'>, slot: number): number {
-  let mark = 0
+export function slotChecksumOf({ byGroup }: Pick<LocalSummaries, 'byGroup'>, slot: number): number {
+  let checksum = 0
   for (const summary of byGroup[groupOf(slot)] ?? []) {
     if (summary.slot === slot)
-      mark = ((mark ^ Number.parseInt(summary.fingerprint.slice(0, 8), 16)) | 1) >>> 0
+      checksum = ((checksum ^ Number.parseInt(summary.fingerprint.slice(0, 8), 16)) | 1) >>> 0
   }
-  return mark
+  return checksum
 }

@@ -13,16 +13,16 @@ const UNWATCHED_MS_MAX = 5 * 60_000
 /** A longer interval between two observations is a gap, ms. */
 const OBSERVATION_GAP_MS = 60_000
 
-/** The marks of an hour, from the weakest evidence to the strongest. */
-export const UPTIME_MARKS = { unknown: '?', off: '0', on: '1' } as const
-const STRENGTH = Object.values<string>(UPTIME_MARKS)
+/** The symbols of an hour, from the weakest evidence to the strongest. */
+export const UPTIME_SYMBOLS = { unknown: '?', off: '0', on: '1' } as const
+const STRENGTH = Object.values<string>(UPTIME_SYMBOLS)
 export const UPTIME_ROW = new RegExp(`^[?01]{${UPTIME_HOURS}}$`)
-const UNKNOWN_ROW = UPTIME_MARKS.unknown.repeat(UPTIME_HOURS)
+const UNKNOWN_ROW = UPTIME_SYMBOLS.unknown.repeat(UPTIME_HOURS)
 
 export interface UptimeTable {
-  /** The hour of the last mark of each row, since 1970. */
+  /** The hour of the last symbol of each row, since 1970. */
   lastHour: number
-  /** One mark for each hour, the oldest first. */
+  /** One symbol for each hour, the oldest first. */
   rows: { id: PeerId; hours: string }[]
 }
 
@@ -61,10 +61,10 @@ export function observeUptime(uptime: Uptime, observation: Observation): boolean
   uptime.observedMs = wallMs
   const rowOf = (id: PeerId): string => {
     const known = before.rows.find((row) => row.id === id)?.hours
-    const closed = known && wasWatched ? withLastMark(known, UPTIME_MARKS.off) : known
+    const closed = known && wasWatched ? withLastSymbol(known, UPTIME_SYMBOLS.off) : known
     // This node knows that it was off whenever it observed nothing.
     const hours = closed ? shifted(closed, elapsed, id === self ? 'off' : 'unknown') : UNKNOWN_ROW
-    return id === self || online.has(id) ? withLastMark(hours, UPTIME_MARKS.on) : hours
+    return id === self || online.has(id) ? withLastSymbol(hours, UPTIME_SYMBOLS.on) : hours
   }
   const rows = [self, ...members].slice(0, SLEEP_NODES_MAX).map((id) => ({ id, hours: rowOf(id) }))
   uptime.table = { lastHour: hour, rows }
@@ -81,20 +81,22 @@ export function mergeUptimes(own: UptimeTable, others: readonly UptimeTable[]): 
       const row = rows.find((one) => one.id === id && UPTIME_ROW.test(one.hours))
       return row === undefined ? [] : [shifted(row.hours, own.lastHour - lastHour, 'unknown')]
     })
-    const marks = [...hours].map((mark, i) => reports.reduce((a, row) => stronger(a, row.charAt(i)), mark))
-    return { id, hours: marks.join('') }
+    const symbols = [...hours].map((symbol, i) =>
+      reports.reduce((a, row) => stronger(a, row.charAt(i)), symbol)
+    )
+    return { id, hours: symbols.join('') }
   })
   return { lastHour: own.lastHour, rows }
 }
 
 const stronger = (a: string, b: string): string => (STRENGTH.indexOf(b) > STRENGTH.indexOf(a) ? b : a)
 
-const withLastMark = (hours: string, mark: string): string =>
-  hours.slice(0, -1) + stronger(hours.slice(-1), mark)
+const withLastSymbol = (hours: string, symbol: string): string =>
+  hours.slice(0, -1) + stronger(hours.slice(-1), symbol)
 
 /** The row as it is some hours later, or earlier if the clock was set back. */
-function shifted(hours: string, elapsed: number, mark: keyof typeof UPTIME_MARKS): string {
+function shifted(hours: string, elapsed: number, symbol: keyof typeof UPTIME_SYMBOLS): string {
   const count = Math.min(UPTIME_HOURS, Math.abs(elapsed))
-  if (elapsed >= 0) return hours.slice(count).padEnd(UPTIME_HOURS, UPTIME_MARKS[mark])
-  return hours.slice(0, UPTIME_HOURS - count).padStart(UPTIME_HOURS, UPTIME_MARKS.unknown)
+  if (elapsed >= 0) return hours.slice(count).padEnd(UPTIME_HOURS, UPTIME_SYMBOLS[symbol])
+  return hours.slice(0, UPTIME_HOURS - count).padStart(UPTIME_HOURS, UPTIME_SYMBOLS.unknown)
 }

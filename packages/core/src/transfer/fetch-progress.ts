@@ -46,7 +46,7 @@ export function onFetchProgress(
     transfer.progressMs = nowMs
     load.lastReplyMs = nowMs
   }
-  if (isRateCurrent) markOutpaced(fetches, holders, transfers, nowMs)
+  if (isRateCurrent) flagOutpaced(fetches, holders, transfers, nowMs)
 }
 
 /**
@@ -54,7 +54,7 @@ export function onFetchProgress(
  * window then stalls on them. So those in its queue are also requested where they arrive much sooner.
  * @param queue the transfers of one member, in order
  */
-function markOutpaced(fetches: Fetches, holders: Holders, queue: readonly Transfer[], nowMs: number): void {
+function flagOutpaced(fetches: Fetches, holders: Holders, queue: readonly Transfer[], nowMs: number): void {
   /** The time for the member's queue up to this position, if all blocks have the same size. */
   const delayAt = (peer: PeerId, position: number): number =>
     position / (slowRateOf(fetches, peer, nowMs) ?? 0)

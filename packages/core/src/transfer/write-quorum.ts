@@ -9,7 +9,7 @@ import { type Holders, isFullEverywhere, reachableHolders, writeOrder } from '..
 export type Ack = 'all' | 'quorum' | 'one'
 
 /** Prefix of a failure reason that means no free space. */
-export const FULL_MARK = 'full: '
+export const FULL_PREFIX = 'full: '
 
 /** The state of a write to one member. A `broken` transfer is retried if no other member is left. */
 export type AttemptState = 'pending' | 'held' | 'broken' | 'full' | 'failed'
@@ -118,7 +118,7 @@ export function failureOf(peer: PeerId, reason: string): string {
 export function shortfallReason(holders: Holders, block: BlockWrite): string {
   if (block.failures.length > 0) return [...new Set(block.failures)].slice(-3).join('; ')
   if (countOf(block, 'pending') > 0) return 'still waiting for receipts'
-  return isFullEverywhere(holders) ? `${FULL_MARK}no node accepts new blocks` : 'waiting for a member'
+  return isFullEverywhere(holders) ? `${FULL_PREFIX}no node accepts new blocks` : 'waiting for a member'
 }
 
 export function countOf({ attempts }: BlockWrite, state: AttemptState): number {

@@ -64,7 +64,7 @@ export function recordReply(timeouts: WriteTimeouts, awaited: Awaited, isSelf: b
 }
 
 /** Marks a member as bypassed, so that others stand in for it. */
-export function markBypassed({ bypassed }: WriteTimeouts, peer: PeerId, nowMs: number): void {
+export function flagBypassed({ bypassed }: WriteTimeouts, peer: PeerId, nowMs: number): void {
   bypassed.set(peer, nowMs)
 }
 

@@ -31,7 +31,7 @@ import {
   type WriteAction,
   type Writes
 } from './write-state.ts'
-import { forgetWriteTimeouts, isBypassed, markBypassed, recordReply, silentAtMs } from './write-timeouts.ts'
+import { flagBypassed, forgetWriteTimeouts, isBypassed, recordReply, silentAtMs } from './write-timeouts.ts'
 
 export { createWrites, type SettledBlock, type WriteAction, type Writes } from './write-state.ts'
 
@@ -234,7 +234,7 @@ function startFallbacks(writes: Writes, holders: Holders, isLast: boolean, nowMs
     if (put === undefined || transfer.hasFallback || nowMs < silentAtMs(writes.timeouts, transfer, isLast))
       continue
     transfer.hasFallback = true
-    markBypassed(writes.timeouts, transfer.to, nowMs)
+    flagBypassed(writes.timeouts, transfer.to, nowMs)
     const unanswered = unansweredBlocks(put, transfer)
     excuseForwarders(writes, unanswered, transfer.to)
     actions.push(...advance(writes, holders, put, unanswered, nowMs))

@@ -18,10 +18,10 @@ import { holdersOf, peer, sha256 } from '../support/data.ts'
 
 const TWO = holdersOf(2)
 
-function held(partitions: readonly { slot: number; replicas?: number; mark?: number }[]) {
+function held(partitions: readonly { slot: number; replicas?: number; content?: number }[]) {
   const all = createLocalSummaries()
-  for (const { slot, replicas = 3, mark = 1 } of partitions) {
-    const fingerprint = mark.toString(16).padStart(32, '0')
+  for (const { slot, replicas = 3, content = 1 } of partitions) {
+    const fingerprint = content.toString(16).padStart(32, '0')
     setSummary(all, { slot, replicas, fingerprint, blocks: 1, bytes: 1 })
   }
   return all
@@ -41,7 +41,7 @@ shared('hashes do not depend on insertion order', () => {
 
 shared('a different fingerprint, N or slot changes only the root and its group', () => {
   const { root, digests } = digestsOf(held([{ slot: 5 }, { slot: 300 }]))
-  for (const other of [{ slot: 5, mark: 2 }, { slot: 5, replicas: 4 }, { slot: 6 }]) {
+  for (const other of [{ slot: 5, content: 2 }, { slot: 5, replicas: 4 }, { slot: 6 }]) {
     const changed = digestsOf(held([other, { slot: 300 }]))
     assert.is.not(changed.root, root)
     assert.not.ok(isSameGroup(digests, changed.digests, 0))
@@ -66,7 +66,7 @@ shared('recomputes only stale groups', () => {
   assert.is(check(), before)
   assert.is(hashes, 1, 'only the group, because its digest is unchanged')
   hashes = 0
-  for (const value of held([{ slot: 300, mark: 2 }]).mine.values()) setSummary(all, value)
+  for (const value of held([{ slot: 300, content: 2 }]).mine.values()) setSummary(all, value)
   known.outdated.add(1)
   assert.is.not(check(), before)
   assert.is(hashes, 2, 'the group and the root')
@@ -85,8 +85,8 @@ shared('reads each place once for all peers', () => {
 shared('the hashes cover only shared partitions, with their latest fingerprints', () => {
   const all = held([{ slot: 5 }, { slot: 6, replicas: 1 }, { slot: 7 }])
   digestsOf(all)
-  for (const value of held([{ slot: 7, mark: 2 }]).mine.values()) setSummary(all, value)
-  assert.equal(digestsOf(all), digestsOf(held([{ slot: 5 }, { slot: 7, mark: 2 }])))
+  for (const value of held([{ slot: 7, content: 2 }]).mine.values()) setSummary(all, value)
+  assert.equal(digestsOf(all), digestsOf(held([{ slot: 5 }, { slot: 7, content: 2 }])))
 })
 
 shared('a removed place no longer affects the hashes', () => {
@@ -142,7 +142,7 @@ shared('truncates a message at a slot boundary and reports the covered spans', (
   ]
   const requested = { self: peer(0), peer: peer(1), spans: two }
   const { spans, summaries, all } = summariesIn(held(partitions), TWO, requested)
-  const cut = Math.floor(DATA_LIMITS.marksPerMessage / 17)
+  const cut = Math.floor(DATA_LIMITS.shortFingerprintsPerMessage / 17)
   assert.equal(spans, [
     { from: 0, to: 255 },
     { from: 256, to: cut - 1 }
@@ -171,7 +171,7 @@ shared('finds the differing parts of a group and merges adjacent ones', () => {
   const digests = (partitions: Parameters<typeof held>[0]) =>
     partDigests(held(partitions), TWO, { self: peer(0), peer: peer(1), group: 1, sha256 })
   const mine = digests([{ slot: 256 }, { slot: 300 }, { slot: 511 }])
-  const theirs = digests([{ slot: 257 }, { slot: 300 }, { slot: 290 }, { slot: 511, mark: 2 }])
+  const theirs = digests([{ slot: 257 }, { slot: 300 }, { slot: 290 }, { slot: 511, content: 2 }])
   assert.equal(differingParts(1, { mine, theirs }, 0), [
     { from: 256, to: 271 },
     { from: 288, to: 303 },
@@ -182,7 +182,7 @@ shared('finds the differing parts of a group and merges adjacent ones', () => {
   assert.equal(all, [{ from: 256, to: 511 }])
 })
 
-shared('fingerprints with colliding marks differ in another round', () => {
+shared('fingerprints whose short forms collide differ in another round', () => {
   const [one, two] = ['ab'.repeat(16), `${'ab'.repeat(15)}cd`]
   const rounds = Array.from(
     { length: 13 },

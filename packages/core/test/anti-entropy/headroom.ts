@@ -63,19 +63,19 @@ headroom('a holder that never reports delays the second replica by 15 minutes', 
 
 headroom('a pass over all slots counts from its beginning, once the next one begins', () => {
   const other = createPeer(peer(1))
-  const sweptAfter = (nowMs: number, ...slots: number[]) => {
+  const cycledAfter = (nowMs: number, ...slots: number[]) => {
     recordCoverage(
       other,
       'answered',
       slots.map((from) => ({ from, to: from + 15 })),
       nowMs
     )
-    return other.sweptMs
+    return other.cycledMs
   }
-  assert.is(sweptAfter(1, 30_000, 60_000), Number.NEGATIVE_INFINITY)
-  assert.is(sweptAfter(2, 0), Number.NEGATIVE_INFINITY)
-  assert.is(sweptAfter(3, 30_000), Number.NEGATIVE_INFINITY)
-  assert.is(sweptAfter(4, 60_000, 0), 2)
+  assert.is(cycledAfter(1, 30_000, 60_000), Number.NEGATIVE_INFINITY)
+  assert.is(cycledAfter(2, 0), Number.NEGATIVE_INFINITY)
+  assert.is(cycledAfter(3, 30_000), Number.NEGATIVE_INFINITY)
+  assert.is(cycledAfter(4, 60_000, 0), 2)
 })
 
 headroom('the next member saves it if the first is full', () => {

@@ -287,7 +287,7 @@ listing('sends no page if the store lists nothing for a non-empty slot', () => {
   )
 })
 
-listing('a member with most of a slot sends key marks and receives only the other keys', () => {
+listing('a member with most of a slot sends key digests and receives only the other keys', () => {
   const [one, other] = [createPeer(peer(0)), createPeer(peer(1))]
   const asker = contextOf(createListings(), [other])
   const value = { slot: 9, replicas: 3, fingerprint: PRINT, blocks: 5, bytes: 5 }
@@ -319,7 +319,7 @@ listing('a member with most of a slot sends key marks and receives only the othe
   )
 })
 
-listing('marks depend on claims, and another nonce resolves a collision', () => {
+listing('digests depend on claims, and another nonce resolves a collision', () => {
   const one = { key: `1220${'ab'.repeat(32)}` as BlockKey, claims: CLAIMS }
   const like = { key: `1220${'ab'.repeat(31)}cd` as BlockKey, claims: CLAIMS }
   const same = (nonce: number, other: typeof one) =>

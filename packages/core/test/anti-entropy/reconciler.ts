@@ -312,7 +312,7 @@ comparing('ignores unsolicited replies', () => {
     { type: 'agree', round: 1, still: false },
     { type: 'agree', round: 1, still: true },
     { type: 'parts', round: 1, from: 0, groups: [{ group: 0, digests: FULL_DIGESTS.slice(0, 128) }] },
-    { type: 'marks', round: 1, spans, marks: [{ slot: 1, replicas: 3, mark: 1 }], all: true },
+    { type: 'marks', round: 1, spans, fingerprints: [{ slot: 1, replicas: 3, bits: 1 }], all: true },
     { type: 'groups', round: 1, digests: FULL_DIGESTS },
     { type: 'slots', round: 1, spans, summaries, answer: true, complete: true },
     { type: 'slots', round: 1, spans, summaries, answer: false, complete: true },
@@ -330,9 +330,9 @@ comparing('ignores duplicate replies, so a peer cannot amplify a request', () =>
   const { round } = (begun?.type === 'send' ? begun.message : {}) as MessageOf<'compare'>
   assert.is(report(first(two), 1, { type: 'groups', round, digests: FULL_DIGESTS }).length, 1)
   assert.is(report(first(two), 1, { type: 'groups', round, digests: FULL_DIGESTS }).length, 0)
-  const marks: CompareMessage = { type: 'marks', round, spans: [], marks: [], all: true }
-  assert.is(report(first(two), 1, marks).length, 1)
-  assert.is(report(first(two), 1, marks).length, 0)
+  const short: CompareMessage = { type: 'marks', round, spans: [], fingerprints: [], all: true }
+  assert.is(report(first(two), 1, short).length, 1)
+  assert.is(report(first(two), 1, short).length, 0)
   report(first(two), 1, { type: 'compare', round: 77, root: 'ab'.repeat(16), known: undefined })
   const slots: CompareMessage = {
     type: 'slots',

@@ -84,7 +84,7 @@ function withNewBlock() {
   for (const one of nodes) retain(one, blocks)
   const { nowMs } = compareFor(nodes, 3_000)
   const key = keyIn(7, 100)
-  const block = { key, claims: '01'.repeat(8) } // test keys are too alike for their marks to differ
+  const block = { key, claims: '01'.repeat(8) } // test keys are too alike for their digests to differ
   retain(first(nodes), [block])
   return { nodes, key, block, fromMs: nowMs }
 }

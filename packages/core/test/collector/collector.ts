@@ -125,7 +125,7 @@ collector('a root that a later collection releases again costs nothing until the
 })
 
 collector(
-  'a tree that was retained after its sweep is swept again, although its root has a tombstone',
+  'a tree that was retained after its collection is collected again, although its root has a tombstone',
   () => {
     const { graph, leaf, node, memory } = createStore()
     const [fallback, later, latest] = [node([leaf('a')]), node([leaf('a'), leaf('b')]), node([leaf('b')])]
@@ -215,7 +215,7 @@ collector('a subtree that spans several windows is not walked once per link', ()
   assert.ok(blocksRead < 400, `${blocksRead}`)
 })
 
-collector('the deepest DAG that can be claimed is swept, and a deeper one does not block that', () => {
+collector('the deepest DAG that can be claimed is collected, and a deeper one does not block that', () => {
   const { leaf, node, collect } = createStore()
   const chain = (depth: number) =>
     Array.from({ length: depth }).reduce<BlockLink>((link) => node([link]), leaf(`${depth}`))
@@ -223,13 +223,16 @@ collector('the deepest DAG that can be claimed is swept, and a deeper one does n
   assert.equal(collect([chain(20_000)], []).tombstones.at(-1), [chain(20_000).key])
 })
 
-collector('a malformed node is swept if it is released, and stops the collection if it is retained', () => {
-  const { graph, leaf, node, collect } = createStore()
-  const malformed = node([leaf('a')])
-  graph.set(malformed.key, new CairnError('BAD_DAG', 'malformed'))
-  assert.equal(collect([malformed], []).tombstones, [[malformed.key]])
-  assert.throws(() => collect([leaf('a')], [malformed]), /malformed/)
-})
+collector(
+  'a malformed node is collected if it is released, and stops the collection if it is retained',
+  () => {
+    const { graph, leaf, node, collect } = createStore()
+    const malformed = node([leaf('a')])
+    graph.set(malformed.key, new CairnError('BAD_DAG', 'malformed'))
+    assert.equal(collect([malformed], []).tombstones, [[malformed.key]])
+    assert.throws(() => collect([leaf('a')], [malformed]), /malformed/)
+  }
+)
 
 collector('a count that would become negative makes it rebuild the index', () => {
   const { leaf, node, memory, collect } = createStore()

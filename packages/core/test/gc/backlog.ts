@@ -1,4 +1,4 @@
-/** Collection of more unclaimed blocks than the sweep's table holds. */
+/** Collection of more unclaimed blocks than the scan's table holds. */
 // limit: 120 s
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

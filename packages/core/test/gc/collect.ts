@@ -21,9 +21,9 @@ import {
   onUnclaimed
 } from '../../src/gc/collect.ts'
 import type { CollectMessage } from '../../src/gc/messages.ts'
-import type { Copy } from '../../src/gc/release.ts'
-import { allUnclaimed } from '../../src/gc/sweep.ts'
+import { allUnclaimed } from '../../src/gc/scan.ts'
 import type { TombstonedCopy } from '../../src/gc/tombstones.ts'
+import type { Copy } from '../../src/gc/trim.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
@@ -161,7 +161,7 @@ collect('queries an unclaimed block after the grace period, and deletes it on a 
   assert.equal(onCollectMessage(state, second.to, disagree(second)), [])
   assert.equal(collected(onCollectMessage(state, first.to, agree(first))), [copy().key])
   onCollected(state, [copy().key])
-  assert.is(state.queried.size + state.sweep.known.size, 0)
+  assert.is(state.queried.size + state.scan.known.size, 0)
 })
 
 collect('a single member collects alone, but a possibly partitioned one waits', () => {
@@ -196,7 +196,7 @@ collect('a change of claims restarts or cancels the grace period', () => {
     []
   )
   runTo(state, [], collectGraceMs + 4 * collectIntervalMs, { fromMs: collectGraceMs + 3 * collectIntervalMs })
-  assert.is(state.sweep.known.size, 0)
+  assert.is(state.scan.known.size, 0)
 })
 
 collect('a put during a round exempts its block', () => {
@@ -228,12 +228,12 @@ collect('ignores a block that was deleted during the listing', () => {
   const found = { token: list.token, copies: young([one, other]), spent: [], next: undefined }
   onUnclaimed(state, AROUND, found, collectIntervalMs)
   assert.equal(
-    [...allUnclaimed(state.sweep)].map(({ key }) => key),
+    [...allUnclaimed(state.scan)].map(({ key }) => key),
     [other.key]
   )
   runTo(state, [one], 2 * collectIntervalMs, { fromMs: 2 * collectIntervalMs })
   assert.equal(
-    [...allUnclaimed(state.sweep)].map(({ key }) => key),
+    [...allUnclaimed(state.scan)].map(({ key }) => key),
     [one.key],
     'it was stored again'
   )
@@ -329,7 +329,7 @@ const many = (count: number): Register[] =>
 
 collect('collects a block with the maximum number of claims', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
-  const copies = [copy(keyIn(slotOfMine), many(LIMITS.releaseClaims)), copy(keyIn(slotOfMine, 1), many(200))]
+  const copies = [copy(keyIn(slotOfMine), many(LIMITS.trimClaims)), copy(keyIn(slotOfMine, 1), many(200))]
   const requested = rpc(runTo(state, copies, collectGraceMs + 2 * collectIntervalMs))
   const others = acting(slotOfMine).filter((id) => id !== peer(0))
   for (const to of others) {
@@ -607,9 +607,9 @@ collect('bounds pending queries, per member and in total', () => {
   const state = createCollector(peer(0), RUN_ID, CONFIG)
   const ask = (from: number) => onCollectMessage(state, peer(from), queryOf([TOMBSTONE]))
   for (let i = 0; i < 100; i++) ask(1)
-  assert.is(state.queries.size, LIMITS.releaseChecksPerMember)
+  assert.is(state.queries.size, LIMITS.trimChecksPerMember)
   for (let i = 0; i < 100; i++) ask(2 + i)
-  assert.is(state.queries.size, LIMITS.releaseChecks)
+  assert.is(state.queries.size, LIMITS.trimChecks)
 })
 
 collect.run()

@@ -9,14 +9,14 @@ import {
   gcDeadline,
   gcForget,
   gcTick,
-  isBeingReleased,
+  isBeingTrimmed,
   isGcEvent,
   onDiffering,
   onGcEvent,
   onGcMessage,
   onLost
 } from '../../src/gc/gc.ts'
-import { openAttempt } from '../../src/gc/release.ts'
+import { openAttempt } from '../../src/gc/trim.ts'
 import { createFetches } from '../../src/transfer/fetch.ts'
 import { createWrites } from '../../src/transfer/write.ts'
 import { become, CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
@@ -45,8 +45,8 @@ test('recognises its own events', () => {
 test('never promises a block that is about to be collected, even if verified', () => {
   const { state, around } = context(1)
   const copies = [{ ...copy, claims: [{ ...TOMBSTONE, live: true }] }]
-  const release = { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
-  const [verify] = onGcMessage(state, around, peer(1), release, 0)
+  const request = { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
+  const [verify] = onGcMessage(state, around, peer(1), request, 0)
   assert.ok(verify?.type === 'verify-copies')
   onGcEvent(state, around, { type: 'collect-now' }, 0)
   const list = gcTick(state, around, 0).find((one) => one.type === 'list-unclaimed' && !one.collected)
@@ -61,19 +61,19 @@ test('never promises a block that is about to be collected, even if verified', (
   assert.not(statement.some((one) => one.type === 'send' && one.message.type === 'promise'))
 })
 
-test('cancels the release of a needed block, and tracks deletions in progress', () => {
+test('cancels the trim of a needed block, and tracks deletions in progress', () => {
   const { state, around } = context()
-  openAttempt(state.surplus.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
-  assert.not(isBeingReleased(state, copy.key))
+  openAttempt(state.surplus.trims, [{ copy, others: [peer(1), peer(2)] }], 0)
+  assert.not(isBeingTrimmed(state, copy.key))
   cancelDeletion(state, [copy.key])
-  assert.is(state.surplus.releases.copies.size, 0)
-  openAttempt(state.surplus.releases, [{ copy, others: [peer(1), peer(2)] }], 0)
+  assert.is(state.surplus.trims.copies.size, 0)
+  openAttempt(state.surplus.trims, [{ copy, others: [peer(1), peer(2)] }], 0)
   const promise: GcMessage = { type: 'promise', runId: RUN_ID, attempt: 2, keys: [copy.key] }
   const [go] = onGcMessage(state, around, peer(1), promise, 0)
   assert.is(go?.type, 'trim')
-  assert.ok(isBeingReleased(state, copy.key))
+  assert.ok(isBeingTrimmed(state, copy.key))
   onGcEvent(state, around, { type: 'gone', keys: [copy.key] }, 0)
-  assert.not(isBeingReleased(state, copy.key))
+  assert.not(isBeingTrimmed(state, copy.key))
 })
 
 test('fetches no claims from a member that is gone', () => {

@@ -2,7 +2,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import { type RoundState, selectRound } from '../../src/gc/round.ts'
-import { createSweep, recordFound } from '../../src/gc/sweep.ts'
+import { createScan, recordFound } from '../../src/gc/scan.ts'
 import { actingHolders } from '../../src/placement/holders.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
@@ -23,14 +23,14 @@ round('blocks that other holders should query do not starve ours', () => {
   const state: RoundState = {
     self: peer(0),
     config: { ...CONFIG, collectGraceMs: 0 },
-    sweep: createSweep(),
+    scan: createScan(),
     queried: requested,
     isStuck: false
   }
   const before = Array.from({ length: 3 * LIMITS.collectAsked }, (_, i) => keyIn(theirs as number, i))
   const last = keyIn(ours as number)
   const copies = [...before, last].map((key) => ({ key, replicas: 3, claims: CLAIMS, forMs: 0 }))
-  recordFound(state.sweep, { token: 0, copies, next: undefined }, 0, 0)
+  recordFound(state.scan, { token: 0, copies, next: undefined }, 0, 0)
   let rounds = 0
   for (; !requested.has(last) && rounds < 10; rounds++) {
     requested.clear()

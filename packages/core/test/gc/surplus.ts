@@ -3,20 +3,20 @@ import * as assert from 'uvu/assert'
 import { createClaimSync } from '../../src/anti-entropy/claim-sync.ts'
 import { createReconciler } from '../../src/anti-entropy/reconciler.ts'
 import { type PeerId, slotOf } from '../../src/base/block.ts'
-import type { Copy } from '../../src/gc/release.ts'
 import {
   createSurplus,
   expediteSurplus,
   type GcContext,
   onCopies,
   onCopiesVerified,
-  onReleaseMessage,
+  onTrimMessage,
   recordFreeSpace,
   type Surplus,
   type SurplusAction,
   surplusDeadline,
   surplusTick
 } from '../../src/gc/surplus.ts'
+import type { Copy } from '../../src/gc/trim.ts'
 import { actingHolders, type Holders } from '../../src/placement/holders.ts'
 import { partitionOf } from '../../src/placement/partition.ts'
 import { createFetches, want } from '../../src/transfer/fetch.ts'
@@ -27,8 +27,8 @@ const N = 2
 const RUN_ID = '01'.repeat(8)
 const CLAIMS = [{ claimant: 'aa'.repeat(33), sequence: 1, live: true }]
 /** Short retention periods, instead of the default year. */
-const CONFIG = { ...DEFAULTS, releaseAfterMs: 60_000, releaseShortMs: 20_000 }
-const { releaseAfterMs, releaseShortMs, releaseIntervalMs, releaseTimeoutMs, releaseRetryMs } = CONFIG
+const CONFIG = { ...DEFAULTS, trimAfterMs: 60_000, trimShortMs: 20_000 }
+const { trimAfterMs, trimShortMs, trimIntervalMs, trimTimeoutMs, trimRetryMs } = CONFIG
 
 interface Context {
   state: Surplus
@@ -66,28 +66,28 @@ function scatter({ around, holders }: Context, key: Copy['key'], settled = N): v
 /** Ticks until `untilMs` and returns all actions. */
 function runTo({ state, around }: Context, untilMs: number, fromMs = 0): SurplusAction[] {
   const actions: SurplusAction[] = []
-  for (let nowMs = fromMs; nowMs <= untilMs; nowMs += releaseIntervalMs) {
+  for (let nowMs = fromMs; nowMs <= untilMs; nowMs += trimIntervalMs) {
     actions.push(...surplusTick(state, around, nowMs))
   }
   return actions
 }
 
 const copyOf = (key: Copy['key']): Copy => ({ key, replicas: N, claims: CLAIMS })
-function releaseOf(key: Copy['key']) {
+function trimOf(key: Copy['key']) {
   const copies = [{ key, replicas: N, claims: CLAIMS }]
   return { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
 }
 
 const types = (actions: readonly SurplusAction[]) => actions.map(({ type }) => type)
 
-/** A scene with an open release attempt. */
+/** A scene with an open trim attempt. */
 function opened(): Context & { key: Copy['key'] } {
   const one = context(0)
   const key = strayKey(one, 0)
   scatter(one, key)
-  const [list] = runTo(one, releaseAfterMs)
+  const [list] = runTo(one, trimAfterMs)
   assert.ok(list?.type === 'list-copies')
-  onCopies(one.state, one.around, { token: list.token, copies: [copyOf(key)] }, releaseAfterMs)
+  onCopies(one.state, one.around, { token: list.token, copies: [copyOf(key)] }, trimAfterMs)
   return { ...one, key }
 }
 
@@ -99,21 +99,16 @@ test('has no deadline without surplus replicas', () => {
   assert.equal(surplusTick(state, around, 1e9), [])
 })
 
-test('releases a confirmed surplus replica after its retention', () => {
+test('trims a confirmed surplus replica after its retention', () => {
   const one = context(0)
   const key = strayKey(one, 0)
   scatter(one, key)
-  assert.equal(runTo(one, releaseAfterMs - releaseIntervalMs), [])
-  const [list, ...more] = runTo(one, releaseAfterMs + 5 * releaseIntervalMs, releaseAfterMs)
+  assert.equal(runTo(one, trimAfterMs - trimIntervalMs), [])
+  const [list, ...more] = runTo(one, trimAfterMs + 5 * trimIntervalMs, trimAfterMs)
   assert.equal(more, [], 'one at a time')
   assert.ok(list?.type === 'list-copies')
   assert.equal(list.partitions, [{ slot: slotOf(key), replicas: N }])
-  const actions = onCopies(
-    one.state,
-    one.around,
-    { token: list.token, copies: [copyOf(key)] },
-    releaseAfterMs
-  )
+  const actions = onCopies(one.state, one.around, { token: list.token, copies: [copyOf(key)] }, trimAfterMs)
   assert.equal(
     actions.map((action) => action.type === 'send' && action.to),
     [...actingHolders(one.holders, slotOf(key), N)]
@@ -124,8 +119,8 @@ test('shortens the retention when free space is short', () => {
   const one = context(0)
   scatter(one, strayKey(one, 0))
   recordFreeSpace(one.state, true, 0)
-  assert.equal(runTo(one, releaseShortMs - releaseIntervalMs), [])
-  assert.equal(types(runTo(one, releaseShortMs, releaseShortMs)), ['list-copies'])
+  assert.equal(runTo(one, trimShortMs - trimIntervalMs), [])
+  assert.equal(types(runTo(one, trimShortMs, trimShortMs)), ['list-copies'])
 })
 
 test('scans rarely under a long retention, until free space is short', () => {
@@ -134,87 +129,87 @@ test('scans rarely under a long retention, until free space is short', () => {
   scatter(one, strayKey(one, 0))
   const state = createSurplus(peer(0), RUN_ID, DEFAULTS)
   assert.equal(surplusTick(state, around, 0), [])
-  assert.ok(surplusDeadline(state, around.reconciler) > 1_000 * DEFAULTS.releaseIntervalMs)
+  assert.ok(surplusDeadline(state, around.reconciler) > 1_000 * DEFAULTS.trimIntervalMs)
   recordFreeSpace(state, true, 0)
-  assert.is(surplusDeadline(state, around.reconciler), DEFAULTS.releaseIntervalMs)
-  assert.equal(types(runTo({ ...one, state }, DEFAULTS.releaseShortMs)), ['list-copies'])
+  assert.is(surplusDeadline(state, around.reconciler), DEFAULTS.trimIntervalMs)
+  assert.equal(types(runTo({ ...one, state }, DEFAULTS.trimShortMs)), ['list-copies'])
 })
 
-test('gc --now releases at once', () => {
+test('gc --now trims at once', () => {
   const one = context(0)
   scatter(one, strayKey(one, 0))
-  assert.equal(runTo(one, releaseIntervalMs), [])
-  expediteSurplus(one.state, one.around.reconciler, releaseIntervalMs)
-  assert.equal(types(runTo(one, 2 * releaseIntervalMs, 2 * releaseIntervalMs)), ['list-copies'])
+  assert.equal(runTo(one, trimIntervalMs), [])
+  expediteSurplus(one.state, one.around.reconciler, trimIntervalMs)
+  assert.equal(types(runTo(one, 2 * trimIntervalMs, 2 * trimIntervalMs)), ['list-copies'])
 })
 
-test('gc --now releases as soon as the holders confirm, whatever the retention', () => {
+test('gc --now trims as soon as the holders confirm, whatever the retention', () => {
   const one = { ...context(0), state: createSurplus(peer(0), RUN_ID, DEFAULTS) }
   const { state, around } = one
   const key = strayKey(one, 0)
   scatter(one, key, N - 1)
   expediteSurplus(state, around.reconciler, 0)
-  assert.equal(runTo(one, 3 * releaseIntervalMs), [])
+  assert.equal(runTo(one, 3 * trimIntervalMs), [])
   scatter(one, key)
-  assert.ok(surplusDeadline(state, around.reconciler) <= 4 * releaseIntervalMs)
-  assert.equal(types(runTo(one, 4 * releaseIntervalMs, 4 * releaseIntervalMs)), ['list-copies'])
+  assert.ok(surplusDeadline(state, around.reconciler) <= 4 * trimIntervalMs)
+  assert.equal(types(runTo(one, 4 * trimIntervalMs, 4 * trimIntervalMs)), ['list-copies'])
 })
 
-test('does not release until enough holders have confirmed', () => {
+test('does not trim until enough holders have confirmed', () => {
   const one = context(0)
   scatter(one, strayKey(one, 0), N - 1)
-  assert.equal(runTo(one, 3 * releaseAfterMs), [])
+  assert.equal(runTo(one, 3 * trimAfterMs), [])
 })
 
-test('does not release a block that is being fetched or written', () => {
+test('does not trim a block that is being fetched or written', () => {
   for (const busy of ['wanted', 'being put']) {
     const one = context(0)
     const key = strayKey(one, 0)
     scatter(one, key)
-    const [list] = runTo(one, releaseAfterMs)
+    const [list] = runTo(one, trimAfterMs)
     assert.ok(list?.type === 'list-copies')
     const { fetches, writes } = one.around
     if (busy === 'wanted') want(fetches, { key, purpose: 'read', replicas: N, notBeforeMs: 0 }, 0)
     else startPut(writes, one.holders, { put: 1, ack: 'all', entries: [{ key, replicas: N }] }, 0)
     const listed = { token: list.token, copies: [copyOf(key)] }
-    assert.equal(onCopies(one.state, one.around, listed, releaseAfterMs), [], busy)
+    assert.equal(onCopies(one.state, one.around, listed, trimAfterMs), [], busy)
   }
 })
 
-test('cancels the release when the member becomes a holder again', () => {
+test('cancels the trim when the member becomes a holder again', () => {
   const { state, around, holders, key } = opened()
-  assert.is(state.releases.copies.size, 1)
+  assert.is(state.trims.copies.size, 1)
   for (const id of actingHolders(holders, slotOf(key), N)) {
     become(holders, Number(id.slice(-1)), { state: 'left' })
   }
-  surplusTick(state, around, releaseAfterMs)
-  assert.is(state.releases.copies.size, 0)
+  surplusTick(state, around, trimAfterMs)
+  assert.is(state.trims.copies.size, 0)
 })
 
 test('backs off after an attempt times out', () => {
   const one = opened()
-  const overMs = releaseAfterMs + releaseTimeoutMs
-  assert.equal(runTo(one, overMs + releaseRetryMs - releaseIntervalMs, overMs), [])
-  assert.equal(types(runTo(one, overMs + releaseRetryMs, overMs + releaseRetryMs)), ['list-copies'])
+  const overMs = trimAfterMs + trimTimeoutMs
+  assert.equal(runTo(one, overMs + trimRetryMs - trimIntervalMs, overMs), [])
+  assert.equal(types(runTo(one, overMs + trimRetryMs, overMs + trimRetryMs)), ['list-copies'])
 })
 
-test('a leaving member neither promises nor releases', () => {
+test('a leaving member neither promises nor trims', () => {
   const one = context(0)
   become(one.holders, 0, { state: 'leaving' })
   scatter(one, strayKey(one, 0))
-  assert.equal(runTo(one, 2 * releaseAfterMs), [])
+  assert.equal(runTo(one, 2 * trimAfterMs), [])
   const copies = [{ key: keyIn(1), replicas: N, claims: CLAIMS }]
   const message = { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
-  assert.equal(onReleaseMessage(one.state, one.around, peer(1), message), [])
+  assert.equal(onTrimMessage(one.state, one.around, peer(1), message), [])
 })
 
-test('a release request makes a holder fetch a block that it lacks', () => {
+test('a trim request makes a holder fetch a block that it lacks', () => {
   const one = context(0)
   let slot = 0
   while (!actingHolders(one.holders, slot, N).includes(peer(0))) slot++
   const copies = [{ key: keyIn(slot), replicas: N, claims: CLAIMS }]
   const message = { type: 'release', runId: RUN_ID, attempt: 1, copies } as const
-  const [verify] = onReleaseMessage(one.state, one.around, peer(1), message)
+  const [verify] = onTrimMessage(one.state, one.around, peer(1), message)
   assert.ok(verify?.type === 'verify-copies')
   const none = { token: verify.token, known: new Map() }
   assert.equal(onCopiesVerified(one.state, createClaimSync(), one.around, none, 0), [])
@@ -225,13 +220,13 @@ test('a member that begins to leave while it verifies a replica promises nothing
   const answersOf = (state: 'alive' | 'leaving') => {
     const one = context(0)
     const copy = copyOf(keyIn(0))
-    const message = releaseOf(copy.key)
-    const [verify] = onReleaseMessage(one.state, one.around, peer(1), message)
+    const message = trimOf(copy.key)
+    const [verify] = onTrimMessage(one.state, one.around, peer(1), message)
     assert.ok(verify?.type === 'verify-copies')
     become(one.holders, 0, { state })
     const known = new Map([[copy.key, { held: true, claims: CLAIMS, replicas: N }]])
     const actions = onCopiesVerified(one.state, createClaimSync(), one.around, { ...verify, known }, 0)
-    assert.is(one.state.releases.checks.size, 0)
+    assert.is(one.state.trims.checks.size, 0)
     return actions.map(({ type }) => type)
   }
   assert.equal([answersOf('alive'), answersOf('leaving')], [['send'], []])
@@ -240,8 +235,8 @@ test('a member that begins to leave while it verifies a replica promises nothing
 test('of two members that ask each other to keep a replica, the one that is preferred keeps it', () => {
   const one = opened()
   const [holder] = actingHolders(one.holders, slotOf(one.key), N)
-  const message = releaseOf(one.key)
-  const ask = () => types(onReleaseMessage(one.state, one.around, holder as PeerId, message))
+  const message = trimOf(one.key)
+  const ask = () => types(onTrimMessage(one.state, one.around, holder as PeerId, message))
   assert.equal(ask(), [], 'it gets no promise from a member that is about to delete its replica')
   become(one.holders, [0, 1, 2, 3].map(peer).indexOf(holder as PeerId), { state: 'left' })
   assert.equal(ask(), ['verify-copies'])
@@ -255,7 +250,7 @@ test('asks full holders that cannot confirm a slot, and tries every slot althoug
   )
   for (const slot of slots) scatter(one, keyIn(slot), 0)
   const tried = new Set<number>()
-  for (let nowMs = 0; nowMs < releaseAfterMs + 10 * releaseTimeoutMs; nowMs += releaseIntervalMs) {
+  for (let nowMs = 0; nowMs < trimAfterMs + 10 * trimTimeoutMs; nowMs += trimIntervalMs) {
     for (const list of surplusTick(one.state, one.around, nowMs)) {
       assert.ok(list.type === 'list-copies')
       for (const { slot } of list.partitions) tried.add(slot)

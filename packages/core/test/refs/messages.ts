@@ -5,7 +5,7 @@ import { REF_MESSAGES, REF_PAGE } from '../../src/refs/messages.ts'
 import { OWNER } from '../support/refs.ts'
 
 const messages = suite('ref messages')
-const mark = { start: '01'.repeat(8), count: 3 }
+const counter = { start: '01'.repeat(8), count: 3 }
 const signature = new Uint8Array(64)
 const id = 'a'.repeat(64)
 const bytes = new Uint8Array(200)
@@ -28,8 +28,8 @@ messages('every message round-trips through its encoding', () => {
     { type: 'ref-range-list', ranges: [1], items: [{ id, digest: '0'.repeat(16) }] },
     { type: 'ref-next', after: id },
     { type: 'ref-want', ids: [id] },
-    { type: 'ref-mark', history: [mark], signature, isBehind: true },
-    { type: 'ref-marked', mark, previous: { ...mark, signature } },
+    { type: 'ref-mark', history: [counter], signature, isBehind: true },
+    { type: 'ref-marked', counter, previous: { ...counter, signature } },
     { type: 'ref-list', token: 1, owner: OWNER, after: id },
     { type: 'ref-list-others', token: 1, owner: OWNER, after: id, known: [{ id, digest: 'c'.repeat(16) }] },
     { type: 'ref-list-removals', token: 1, ids: [id] },

@@ -22,9 +22,9 @@ import {
   expiredToReport,
   isExpired,
   leaseMs,
-  markOwnerOffline,
-  markOwnerOnline,
-  onExpiryReport
+  onExpiryReport,
+  recordOwnerOffline,
+  recordOwnerOnline
 } from '../../src/seats/leases.ts'
 import { AGE_MAX_MS, EXPIRED_MAX, type OwnedCopy, type SeatAction } from '../../src/seats/messages.ts'
 import { mayHaveLostLease } from '../../src/seats/own-lease.ts'
@@ -43,18 +43,18 @@ leases('a lease is as long as its owner took part, from 30 to 180 days', () => {
 
 leases('an owner that returns gets a full lease again', () => {
   const all = createLeases(RULES, 0)
-  markOwnerOffline(all, OWNER, -100 * DAY_MS, 0)
+  recordOwnerOffline(all, OWNER, -100 * DAY_MS, 0)
   assert.not(isExpired(all, OWNER, 100 * DAY_MS - 1))
   assert.ok(isExpired(all, OWNER, 100 * DAY_MS))
-  markOwnerOnline(all, OWNER)
-  markOwnerOffline(all, OWNER, -100 * DAY_MS, 100 * DAY_MS)
+  recordOwnerOnline(all, OWNER)
+  recordOwnerOffline(all, OWNER, -100 * DAY_MS, 100 * DAY_MS)
   assert.not(isExpired(all, OWNER, 280 * DAY_MS - 1))
   assert.ok(isExpired(all, OWNER, 280 * DAY_MS))
 })
 
 leases('leases do not advance during a partition', () => {
   const all = createLeases(RULES, 0)
-  markOwnerOffline(all, OWNER, 0, 0)
+  recordOwnerOffline(all, OWNER, 0, 0)
   for (let day = 1; day <= 50; day++) advanceLeases(all, { seesMajority: day <= 20 }, day * DAY_MS)
   assert.not(isExpired(all, OWNER, 59 * DAY_MS))
   assert.ok(isExpired(all, OWNER, 60 * DAY_MS))
@@ -62,7 +62,7 @@ leases('leases do not advance during a partition', () => {
 
 leases('reports an owner that went offline during a partition with no negative age', () => {
   const all = createLeases(RULES, 0)
-  markOwnerOffline(all, OWNER, 0, 0.75 * DAY_MS)
+  recordOwnerOffline(all, OWNER, 0, 0.75 * DAY_MS)
   advanceLeases(all, { seesMajority: false }, DAY_MS)
   const reported = { type: 'absences', absences: absences(all, DAY_MS) } as const
   assert.equal(reported.absences, [{ id: OWNER, tookPartMs: 0.75 * DAY_MS, awayMs: 0 }])
@@ -88,8 +88,8 @@ leases('caps ages on encoding, and rejects larger ones on decoding', () => {
 
 leases('a transient swarm does not evict long-standing owners', () => {
   const all = createLeases(RULES, 0)
-  markOwnerOffline(all, OWNER, -DAY_MS, 0)
-  for (let n = 0; n < 50_000; n++) markOwnerOffline(all, `swarm-${n}` as PeerId, 0, 0)
+  recordOwnerOffline(all, OWNER, -DAY_MS, 0)
+  for (let n = 0; n < 50_000; n++) recordOwnerOffline(all, `swarm-${n}` as PeerId, 0, 0)
   assert.ok(all.offline.size <= 20_000)
   assert.ok(all.offline.has(OWNER))
   const owners = expiredToReport(all, 60 * DAY_MS)
@@ -102,7 +102,7 @@ leases('a transient swarm does not evict long-standing owners', () => {
 
 leases('offline times survive a restart', () => {
   const before = createLeases(RULES, 0)
-  markOwnerOffline(before, OWNER, -40 * DAY_MS, 0.25)
+  recordOwnerOffline(before, OWNER, -40 * DAY_MS, 0.25)
   const after = createLeases(RULES, 7_000)
   adoptAbsences(after, absences(before, 39 * DAY_MS), 7_000)
   assert.not(isExpired(after, OWNER, DAY_MS))
@@ -124,7 +124,7 @@ function holder() {
     others: () => others,
     seesMajority: () => true
   }
-  markOwnerOffline(leaseExpiry.leases, OWNER, 0, 0)
+  recordOwnerOffline(leaseExpiry.leases, OWNER, 0, 0)
   const nowMs = 31 * DAY_MS
   const claims = [{ claimant: '01', sequence: 1, live: true }]
   const copy: OwnedCopy = { key: keyIn(slot), replicas: 3, claims, owners: [OWNER] }
@@ -159,8 +159,8 @@ leases('reports owners of deletable blocks before other expired owners', () => {
   const { leaseExpiry, others, copy, walk, reported, nowMs } = holder()
   const last = peer(98)
   for (let n = 0; n < EXPIRED_MAX; n++)
-    markOwnerOffline(leaseExpiry.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
-  markOwnerOffline(leaseExpiry.leases, last, DAY_MS / 2, DAY_MS / 2)
+    recordOwnerOffline(leaseExpiry.leases, `old-${n}` as PeerId, -DAY_MS, -DAY_MS)
+  recordOwnerOffline(leaseExpiry.leases, last, DAY_MS / 2, DAY_MS / 2)
   walk([{ ...copy, owners: [OWNER, last] }])
   const received = reported(nowMs + checkIntervalMs(leaseExpiry.leases))
   assert.is(received.length, others.length)

@@ -1,5 +1,5 @@
 /**
- * Model checker for the release protocol on one block. It explores every interleaving of requests, replies,
+ * Model checker for the trim protocol on one block. It explores every interleaving of requests, replies,
  * verifications, deletions, timeouts and restarts, with differing views (any member may ask all others at any
  * time) and a network that delays, duplicates, reorders and loses messages. The search is breadth-first over
  * the real functions of `release.ts`, optionally with a deliberate bug.
@@ -8,16 +8,16 @@ import type { PeerId } from '../../src/base/block.ts'
 import {
   type Copy,
   cancel,
-  createReleases,
+  createTrims,
   onGone,
   onPromise,
-  onRelease,
+  onTrim,
   onVerified,
   openAttempt,
-  type ReleaseAction,
-  type ReleaseMessage,
-  type Releases
-} from '../../src/gc/release.ts'
+  type TrimAction,
+  type TrimMessage,
+  type Trims
+} from '../../src/gc/trim.ts'
 import { CONFIG, keyIn, peer } from './data.ts'
 
 export type Bug =
@@ -33,7 +33,7 @@ export type Bug =
 export interface Scope {
   members: number
   replicas: number
-  /** Total limits on attempts, restarts and refetches after a release. Unlimited by default. */
+  /** Total limits on attempts, restarts and refetches after a trim. Unlimited by default. */
   attempts?: number
   restarts?: number
   fetches?: number
@@ -48,7 +48,7 @@ export interface Scope {
 }
 
 interface Member {
-  releases: Releases
+  trims: Trims
   has: boolean
   /** Deletion is requested but not yet done. */
   deleting: boolean
@@ -67,7 +67,7 @@ interface Mail {
   name: string
   from: number
   to: number
-  message: ReleaseMessage
+  message: TrimMessage
 }
 
 interface Step {
@@ -120,7 +120,7 @@ function initial(scope: Scope): State {
   return {
     members: Array.from({ length: members }, (_, n) => {
       return {
-        releases: createReleases(peer(n), runIdOf(0), CONFIG),
+        trims: createTrims(peer(n), runIdOf(0), CONFIG),
         has: true,
         deleting: false,
         leased: false
@@ -135,23 +135,23 @@ function initial(scope: Scope): State {
 /** A successor state, with a mutable copy of member `n`. */
 function after(state: State, n: number, what: string): { next: State; own: Member } {
   const before = state.members[n] as Member
-  const own = { ...before, releases: copyReleases(before.releases) }
+  const own = { ...before, trims: copyTrims(before.trims) }
   const members = state.members.map((member, i) => (i === n ? own : member))
   const trace = { what: `${n} ${what}`, before: state.trace }
   return { next: { members, sent: state.sent, left: { ...state.left }, trace }, own }
 }
 
-function copyReleases(releases: Releases): Releases {
-  const copies = [...releases.copies].map(([key, copy]) => {
+function copyTrims(trims: Trims): Trims {
+  const copies = [...trims.copies].map(([key, copy]) => {
     return [key, { ...copy, promised: new Set(copy.promised) }] as const
   })
-  const checks = [...releases.checks].map(([token, check]) => {
+  const checks = [...trims.checks].map(([token, check]) => {
     return [token, { ...check, keys: new Set(check.keys) }] as const
   })
   return {
-    ...releases,
+    ...trims,
     copies: new Map(copies),
-    attempts: new Map(releases.attempts),
+    attempts: new Map(trims.attempts),
     checks: new Map(checks)
   }
 }
@@ -184,43 +184,43 @@ function fingerprint({ members, sent, left }: State, { forgetful }: Scope): stri
 }
 
 function printOf(
-  { releases, has, deleting, leased }: Member,
+  { trims, has, deleting, leased }: Member,
   forgetful: boolean,
   nameOf: (id: PeerId) => string
 ): string {
-  const own = releases.copies.get(KEY)
+  const own = trims.copies.get(KEY)
   const attempt = own && `${[...own.promised].map(nameOf).sort().join()} ${own.going}`
-  const checks = [...releases.checks.values()].map(({ to, message, keys }) => {
+  const checks = [...trims.checks.values()].map(({ to, message, keys }) => {
     return [nameOf(to), keys.size, forgetful || `${message.runId} ${message.attempt}`].join(' ')
   })
-  const numbers = forgetful ? [] : [own?.attempt, releases.runId, releases.nextAttempt]
+  const numbers = forgetful ? [] : [own?.attempt, trims.runId, trims.nextAttempt]
   return [attempt, checks.join(), ...numbers, has, deleting, leased].join()
 }
 
 /** Drops the messages of finished attempts. @throws Error if one of them would still have an effect */
 function forgetOld(state: State): void {
-  const isOpen = (n: number, { runId, attempt }: ReleaseMessage): boolean => {
-    const { releases } = state.members[n] as Member
-    return releases.runId === runId && releases.copies.get(KEY)?.attempt === attempt
+  const isOpen = (n: number, { runId, attempt }: TrimMessage): boolean => {
+    const { trims } = state.members[n] as Member
+    return trims.runId === runId && trims.copies.get(KEY)?.attempt === attempt
   }
   state.sent = state.sent.filter(({ from, to, message, name }) => {
     if (isOpen(message.type === 'promise' ? to : from, message)) return true
     if (message.type === 'release') return false
-    const releases = copyReleases((state.members[to] as Member).releases)
-    const print = (): string => printOf({ ...(state.members[to] as Member), releases }, false, (id) => id)
+    const trims = copyTrims((state.members[to] as Member).trims)
+    const print = (): string => printOf({ ...(state.members[to] as Member), trims }, false, (id) => id)
     const before = print()
-    const done = onPromise(releases, peer(from), message)
+    const done = onPromise(trims, peer(from), message)
     if (done.length > 0 || print() !== before) {
       throw new Error(`${name} counts after its attempt: ${wayTo(state).join('; ')}`)
     }
     return false
   })
   state.members = state.members.map((member) => {
-    const old = [...member.releases.checks].filter(([, { to, message }]) => !isOpen(numberOf(to), message))
+    const old = [...member.trims.checks].filter(([, { to, message }]) => !isOpen(numberOf(to), message))
     if (old.length === 0) return member
-    const releases = copyReleases(member.releases)
-    for (const [token] of old) releases.checks.delete(token)
-    return { ...member, releases }
+    const trims = copyTrims(member.trims)
+    for (const [token] of old) trims.checks.delete(token)
+    return { ...member, trims }
   })
 }
 
@@ -238,16 +238,16 @@ function* successors(state: State, scope: Scope): Generator<State> {
 
 /** A member's spontaneous steps: open an attempt, cancel, restart, refetch. */
 function* ownSteps(state: State, scope: Scope, n: number): Generator<State> {
-  const { releases, has, leased } = state.members[n] as Member
+  const { trims, has, leased } = state.members[n] as Member
   const { attempts, restarts, fetches } = state.left
-  const isIn = releases.copies.has(KEY)
+  const isIn = trims.copies.has(KEY)
   if (has && attempts > 0 && !isIn && !leased) {
     // Ask everyone: asking fewer is equivalent to losing the other replies.
     yield asks(state, scope, n)
   }
   if (isIn && !(state.members[n] as Member).deleting) {
     const { next, own } = after(state, n, 'gives up')
-    cancel(own.releases, KEY)
+    cancel(own.trims, KEY)
     yield next
   }
   if (leased) {
@@ -258,8 +258,8 @@ function* ownSteps(state: State, scope: Scope, n: number): Generator<State> {
   if (restarts > 0) {
     const { next, own } = after(state, n, 'restarts')
     next.left.restarts--
-    const runId = scope.bug === 'numbers-repeat' ? releases.runId : runIdOf(Number(releases.runId) + 1)
-    Object.assign(own, { releases: createReleases(peer(n), runId, CONFIG), deleting: false, leased: false })
+    const runId = scope.bug === 'numbers-repeat' ? trims.runId : runIdOf(Number(trims.runId) + 1)
+    Object.assign(own, { trims: createTrims(peer(n), runId, CONFIG), deleting: false, leased: false })
     yield next
   }
   if (!has && fetches > 0 && !isIn) {
@@ -275,17 +275,17 @@ function asks(state: State, { members, replicas }: Scope, n: number): State {
   const others = Array.from({ length: members }, (_, i) => i).filter((i) => i !== n)
   next.left.attempts--
   const copy: Copy = { key: KEY, replicas, claims: CLAIMS }
-  act(next, n, openAttempt(own.releases, [{ copy, others: others.map(peer) }], 0))
+  act(next, n, openAttempt(own.trims, [{ copy, others: others.map(peer) }], 0))
   return next
 }
 
 /** The store's asynchronous steps: report a verification, or delete. */
 function* storeSteps(state: State, { bug, replicas }: Scope, n: number): Generator<State> {
-  const { releases, deleting } = state.members[n] as Member
-  for (const token of releases.checks.keys()) {
+  const { trims, deleting } = state.members[n] as Member
+  for (const token of trims.checks.keys()) {
     const { next, own } = after(state, n, 'answers')
     const known = new Map([[KEY, { held: true, replicas, claims: CLAIMS }]])
-    const { actions } = onVerified(own.releases, { token, known })
+    const { actions } = onVerified(own.trims, { token, known })
     if (bug === 'leases' && actions.length > 0) own.leased = true
     act(next, n, actions)
     yield next
@@ -293,42 +293,42 @@ function* storeSteps(state: State, { bug, replicas }: Scope, n: number): Generat
   if (deleting) {
     const { next, own } = after(state, n, 'DELETES')
     Object.assign(own, { deleting: false, has: false })
-    onGone(own.releases, [KEY])
+    onGone(own.trims, [KEY])
     yield next
   }
 }
 
 function* arrival(state: State, scope: Scope, { name, from, to, message }: Mail): Generator<State> {
-  const { releases, has, deleting } = state.members[to] as Member
+  const { trims, has, deleting } = state.members[to] as Member
   if (message.type === 'promise') {
     const { next, own } = after(state, to, `hears: ${name}`)
-    const actions = onPromise(own.releases, peer(from), counted(own.releases, message, scope))
+    const actions = onPromise(own.trims, peer(from), counted(own.trims, message, scope))
     own.deleting = deleting || actions.length > 0
     yield next
     return
   }
   // Verify now; a later or second verification equals a later request. A missing replica is not verified.
-  if (!has || releases.checks.size > 0) return
-  for (const yields of releases.copies.has(KEY) ? [false, true] : [false]) {
+  if (!has || trims.checks.size > 0) return
+  for (const yields of trims.copies.has(KEY) ? [false, true] : [false]) {
     const { next, own } = after(state, to, `hears: ${name}${yields ? ', and gives way' : ''}`)
     const blind = scope.bug === 'promise-in-attempt' || scope.bug === 'leases'
-    const hashing = blind ? new Map(own.releases.copies) : undefined
-    if (blind) own.releases.copies.clear()
-    onRelease(own.releases, peer(from), message, () => yields)
-    for (const [key, copy] of hashing ?? []) own.releases.copies.set(key, copy)
+    const hashing = blind ? new Map(own.trims.copies) : undefined
+    if (blind) own.trims.copies.clear()
+    onTrim(own.trims, peer(from), message, () => yields)
+    for (const [key, copy] of hashing ?? []) own.trims.copies.set(key, copy)
     yield next
   }
 }
 
-type Promised = ReleaseMessage & { type: 'promise' }
+type Promised = TrimMessage & { type: 'promise' }
 
 /** The promise unchanged, unless the bug that ignores attempt numbers is active. */
-function counted(releases: Releases, message: Promised, { bug }: Scope): Promised {
-  const { attempt } = releases.copies.get(KEY) ?? message
-  return bug === 'promise-for-any-attempt' ? { ...message, runId: releases.runId, attempt } : message
+function counted(trims: Trims, message: Promised, { bug }: Scope): Promised {
+  const { attempt } = trims.copies.get(KEY) ?? message
+  return bug === 'promise-for-any-attempt' ? { ...message, runId: trims.runId, attempt } : message
 }
 
-function act(state: State, n: number, actions: readonly ReleaseAction[]): void {
+function act(state: State, n: number, actions: readonly TrimAction[]): void {
   for (const action of actions) {
     if (action.type !== 'send') continue
     const to = numberOf(action.to)

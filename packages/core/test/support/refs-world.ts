@@ -39,7 +39,7 @@ export function world(count: number): World {
   const none = { writes, reported: [], waiting: [], failing: new Set<number>(), sent: [], young: false }
   const down = new Set<number>()
   const at = { refs, states, voters: [], holders: holdersOf(count), nowMs: 0, slowDisk: false, down, ...none }
-  // The members have exchanged their marks, as they do when they start.
+  // The members have exchanged their counters, as they do when they start.
   for (const [n, { voter }] of refs.entries())
     for (const other of refs.keys()) if (other !== n) witnessOf(voter, peer(other))
   tick(at, 0)

@@ -16,7 +16,7 @@ import {
   writesForget,
   writesTick
 } from '../../src/transfer/write.ts'
-import { type Ack, FULL_MARK } from '../../src/transfer/write-quorum.ts'
+import { type Ack, FULL_PREFIX } from '../../src/transfer/write-quorum.ts'
 import { isCopyUnderWay } from '../../src/transfer/write-state.ts'
 import { become, CONFIG, holdersOf, keyIn, member, peer } from '../support/data.ts'
 
@@ -287,7 +287,7 @@ writing('fails at once with a reason when the only member is full', () => {
   const [settled, over] = startPut(writes, holders, { put: 1, ack: 'one', entries }, 0)
   assert.is(settled?.type === 'put-settled' && settled.blocks[0]?.receipts.length, 0)
   assert.is(settled?.type === 'put-settled' && settled.blocks[0]?.needed, 1)
-  assert.ok(settled?.type === 'put-settled' && settled.blocks[0]?.reason?.startsWith(FULL_MARK))
+  assert.ok(settled?.type === 'put-settled' && settled.blocks[0]?.reason?.startsWith(FULL_PREFIX))
   assert.is(over?.type, 'put-finished')
 })
 

@@ -15,7 +15,9 @@ export const LOCAL_PREFIX = '/v1/local/'
 const KEY_HEADER = 'cairn-local-key'
 
 export interface LocalKeys {
-  /** Consumes the mark of a sign-in code, and issues a key for its token. Undefined for an unmarked code. */
+  /**
+   * Consumes the marker of a sign-in code, and issues a key for its token. Undefined for an unmarked code.
+   */
   issue(code: string, token: string): Promise<string | undefined>
   isValid(key: string, token: string): Promise<boolean>
   revoke(key: string, token: string): Promise<void>

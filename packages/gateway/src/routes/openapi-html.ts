@@ -90,9 +90,9 @@ function typeText(schema: Json, indent = ''): string {
     return `(${typeText(items as Json, indent)})[]`.replace(/^\((\w+|<a[^|&]*<\/a>)\)/, '$1')
   if (type !== 'object') return escapeHtml(String(type ?? 'anything'))
   const fields = Object.entries((properties ?? {}) as Record<string, Json>).map(([name, field]) => {
-    const mark = Array.isArray(required) && required.includes(name) ? '' : '?'
+    const optional = Array.isArray(required) && required.includes(name) ? '' : '?'
     const summary = typeof field.description === 'string' ? `  // ${escapeHtml(field.description)}` : ''
-    return `${inner}${name}${mark}: ${typeText(field, inner)}${summary}`
+    return `${inner}${name}${optional}: ${typeText(field, inner)}${summary}`
   })
   if (fields.length > 0) return `{\n${fields.join('\n')}\n${indent}}`
   const rest =

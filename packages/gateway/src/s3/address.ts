@@ -22,8 +22,8 @@ export interface Address {
  * @throws S3Error InvalidURI, KeyTooLongError
  */
 export function parseAddress(url: string, hostBucket?: string): Address {
-  const mark = url.indexOf('?')
-  const rawPath = mark < 0 ? url : url.slice(0, mark)
+  const queryAt = url.indexOf('?')
+  const rawPath = queryAt < 0 ? url : url.slice(0, queryAt)
   if (!rawPath.startsWith('/')) throw new S3Error('InvalidURI', 'The URL path must begin with a slash.')
   const slash = hostBucket === undefined ? rawPath.indexOf('/', 1) : 0
   const bucket =
@@ -35,7 +35,7 @@ export function parseAddress(url: string, hostBucket?: string): Address {
     path: decode(rawPath),
     bucket,
     key,
-    query: mark < 0 ? [] : parseQuery(url.slice(mark + 1))
+    query: queryAt < 0 ? [] : parseQuery(url.slice(queryAt + 1))
   }
   if (hostBucket !== undefined) address.hostBucket = hostBucket
   return address

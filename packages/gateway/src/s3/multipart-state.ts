@@ -8,11 +8,11 @@ import { CairnError } from '@cairn/core'
 import type { Buckets, Change, StoredObject } from '@cairn/node'
 import { S3Error } from './errors.ts'
 
-/** Interval at which each node sweeps for abandoned uploads, ms. */
-export const SWEEP_MS = 3_600_000
-const SWEEPS_PER_DAY = (24 * 3_600_000) / SWEEP_MS
-/** Without a lifecycle rule, an upload is aborted after this many sweeps: seven days, as AWS recommends. */
-export const SWEEPS_MAX = 7 * SWEEPS_PER_DAY
+/** Interval at which each node makes a pass over the unfinished uploads, ms. */
+export const PASS_MS = 3_600_000
+const PASSES_PER_DAY = (24 * 3_600_000) / PASS_MS
+/** Without a lifecycle rule, an upload is aborted after this many passes: seven days, as AWS recommends. */
+export const PASSES_MAX = 7 * PASSES_PER_DAY
 /**
  * `\0upload\0KEY\0ID`, so that uploads are listed by key, and `\0part\0ID\0NUMBER`, so that parts are in
  * order.
@@ -36,10 +36,10 @@ export interface Upload {
   entry: StoredObject
 }
 
-/** The sweeps after which an unfinished upload of the key is aborted. */
-export function sweepsMaxOf({ lifecycle = [] }: BucketSettings, key: string): number {
+/** The passes after which an unfinished upload of the key is aborted. */
+export function passesMaxOf({ lifecycle = [] }: BucketSettings, key: string): number {
   const days = abortDaysOf(lifecycle, key)
-  return days === undefined ? SWEEPS_MAX : days * SWEEPS_PER_DAY
+  return days === undefined ? PASSES_MAX : days * PASSES_PER_DAY
 }
 
 /** An id begins with the start time, which listings show. */
@@ -125,7 +125,7 @@ async function* objectsWithPrefix(
 }
 
 /**
- * Deletes the upload, then its parts. The next sweep removes any part that arrives in between. Returns false
+ * Deletes the upload, then its parts. The next pass removes any part that arrives in between. Returns false
  * if the upload was completed or aborted first: both require its entry, so only one of them commits.
  */
 export async function abortUpload(
@@ -141,21 +141,21 @@ export async function abortUpload(
 type Report = (text: string) => void
 
 /**
- * Returns the sweep, which any node runs every SWEEP_MS. It aborts abandoned uploads in all buckets and
- * reports each one. Age is counted in sweeps, because a wrong clock would abort active uploads: a sweep
+ * Returns the pass, which any node runs every PASS_MS. It aborts abandoned uploads in all buckets and
+ * reports each one. Age is counted in passes, because a wrong clock would abort active uploads: a pass
  * that finds an upload unchanged since its last run increments a counter in the ETag's suffix. The counter is
  * thus shared by all nodes and survives restarts.
  */
-export function createUploadSweep(buckets: Buckets, report: Report): () => Promise<void> {
+export function createUploadExpiry(buckets: Buckets, report: Report): () => Promise<void> {
   let before: ReadonlyMap<string, string> = new Map()
   return async () => {
     const seen = new Map<string, string>()
     const bugs: unknown[] = []
     for (const { name } of await buckets.list()) {
       try {
-        await sweepBucket(buckets, name, { before, seen, report })
+        await expireInBucket(buckets, name, { before, seen, report })
       } catch (error) {
-        // Another node may be able to read this bucket, and offline voters may be back at the next sweep.
+        // Another node may be able to read this bucket, and offline voters may be back at the next pass.
         if (!CairnError.is(error)) bugs.push(error)
       }
     }
@@ -165,7 +165,7 @@ export function createUploadSweep(buckets: Buckets, report: Report): () => Promi
   }
 }
 
-async function sweepBucket(
+async function expireInBucket(
   buckets: Buckets,
   bucket: string,
   { before, seen, report }: { before: ReadonlyMap<string, string>; seen: Map<string, string>; report: Report }
@@ -176,14 +176,14 @@ async function sweepBucket(
     settings ??= await (await buckets.snapshot(bucket)).settings()
     orphanIds.delete(id)
     const { key: at, ...object } = entry
-    const [md5 = '', sweeps = '0'] = object.etag.split('-')
+    const [md5 = '', passes = '0'] = object.etag.split('-')
     const isSame = before.get(bucket + at) === object.etag
-    if (isSame && Number(sweeps) + 1 >= sweepsMaxOf(settings, key)) {
+    if (isSame && Number(passes) + 1 >= passesMaxOf(settings, key)) {
       if (await abortUpload(buckets, bucket, { key, id }))
         report(`aborted the abandoned upload ${id} of ${JSON.stringify(key)} in ${bucket}`)
       continue
     }
-    const etag = isSame ? `${md5}-${Number(sweeps) + 1}` : object.etag
+    const etag = isSame ? `${md5}-${Number(passes) + 1}` : object.etag
     seen.set(bucket + at, etag)
     if (isSame)
       await applyIfOpen(buckets, bucket, { key: at, object: { ...object, etag }, ifMatch: object.etag })

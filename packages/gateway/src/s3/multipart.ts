@@ -34,10 +34,10 @@ import {
   INITIATOR_HEADER,
   isResultOf,
   noSuchUpload,
+  PASS_MS,
   partKey,
   partsOf,
-  SWEEP_MS,
-  sweepsMaxOf,
+  passesMaxOf,
   UPLOAD_ID_HEADER,
   type UploadedPart,
   uploadKey
@@ -83,7 +83,7 @@ export async function createMultipartUpload(request: S3Request): Promise<void> {
   const sums = requested === undefined ? {} : requestedSums(requested, headerOf(request, TYPE))
   const nowMs = s3.now()
   const id = createUploadId(nowMs)
-  const sweepsMax = sweepsMaxOf(await settingsOf(request), key)
+  const passesMax = passesMaxOf(await settingsOf(request), key)
   const origin = {
     [UPLOAD_ID_HEADER]: id,
     ...omitUndefined({ [INITIATOR_HEADER]: request.signed.accessKeyId })
@@ -98,7 +98,7 @@ export async function createMultipartUpload(request: S3Request): Promise<void> {
     s3.recentUploads.set(request, object, id)
   })
   for (const [name, value] of Object.entries(sums)) res.setHeader(name, value)
-  res.setHeader('x-amz-abort-date', new Date(nowMs + sweepsMax * SWEEP_MS).toUTCString())
+  res.setHeader('x-amz-abort-date', new Date(nowMs + passesMax * PASS_MS).toUTCString())
   sendXml(request, 'InitiateMultipartUploadResult', [
     element('Bucket', escapeBucketName(bucket)),
     element('Key', key),

@@ -19,7 +19,7 @@ import { type S3Error, toS3Error } from './errors.ts'
 import { probeOf, sendHealth } from './health.ts'
 import { keepAliveIfImpatient } from './impatient-clients.ts'
 import { resolveKey } from './leading-slashes.ts'
-import { createUploadSweep, SWEEP_MS } from './multipart-state.ts'
+import { createUploadExpiry, PASS_MS } from './multipart-state.ts'
 import { authorizeOptimistically, type BoundBuckets, createBoundBuckets } from './optimistic-put.ts'
 import { sandboxResponse } from './public-sandbox.ts'
 import { createRecentUploads } from './recent-uploads.ts'
@@ -89,7 +89,7 @@ export interface ServeS3Options extends ListenOptions {
   /** Without a quorum, serve reads from the last known state, with the header `x-cairn-stale: true`. */
   staleReads?: boolean
   /** Receives a line for each abandoned upload that was aborted. Standard error by default. */
-  onSweep?: (text: string) => void
+  onUploadAborted?: (text: string) => void
   /** Receives unexpected errors. Standard error by default. */
   onBug?: (error: unknown) => void
 }
@@ -169,14 +169,14 @@ export async function serveS3(options: ServeS3Options): Promise<ServingS3> {
     flag: '--s3-port',
     ...omitUndefined({ tls: options.tls })
   })
-  const sweep = createUploadSweep(buckets, options.onSweep ?? console.error)
-  const sweepTimer = setInterval(() => void sweep().catch(onBug), SWEEP_MS)
-  sweepTimer.unref()
+  const expireUploads = createUploadExpiry(buckets, options.onUploadAborted ?? console.error)
+  const expiryTimer = setInterval(() => void expireUploads().catch(onBug), PASS_MS)
+  expiryTimer.unref()
   return {
     url,
     localUrl,
     async close() {
-      clearInterval(sweepTimer)
+      clearInterval(expiryTimer)
       await close()
       await releases.all()
     }

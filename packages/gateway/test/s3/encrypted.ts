@@ -20,7 +20,7 @@ import { type CairnNode, createNode, type StoredObject } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createUploadSweep } from '../../src/s3/multipart-state.ts'
+import { createUploadExpiry } from '../../src/s3/multipart-state.ts'
 import type { ServingS3 } from '../../src/s3/serve.ts'
 import { codeOf } from '../support/s3.ts'
 import { policyOf } from '../support/s3-settings.ts'
@@ -85,9 +85,9 @@ test('an encrypted bucket works normally with its key, and not at all without', 
       const { ETag } = await client.send(new UploadPartCommand({ ...upload, UploadId, PartNumber, Body }))
       Parts.push({ PartNumber, ETag })
     }
-    // The sweep for abandoned uploads also runs on nodes that cannot read the bucket.
+    // The expiry of abandoned uploads also runs on nodes that cannot read the bucket.
     for (const { buckets } of [one.node, two.node]) {
-      const check = createUploadSweep(buckets, (text) => assert.unreachable(text))
+      const check = createUploadExpiry(buckets, (text) => assert.unreachable(text))
       for (let attempts = 0; attempts < 3; attempts++) await check()
     }
     const [begun] = (await one.node.buckets.page(Bucket, { prefix: '\0upload', limit: 1 })).entries

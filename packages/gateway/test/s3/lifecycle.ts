@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkLifecycle, readLifecycle, writeLifecycle } from '../../src/s3/lifecycle-rules.ts'
-import { createUploadSweep, SWEEPS_MAX } from '../../src/s3/multipart-state.ts'
+import { createUploadExpiry, PASSES_MAX } from '../../src/s3/multipart-state.ts'
 import { documentOf, readXml } from '../../src/s3/xml.ts'
 import { codeOf } from '../support/s3.ts'
 import { Bucket, refusalOf, SEEDED, type TestBucket, withOwner } from '../support/s3-settings.ts'
@@ -83,9 +83,9 @@ test(
     for (const Key of ['short', 'long', 'other']) await s3.owner.createMultipartUpload({ Bucket, Key })
     const abortedAt: number[] = []
     let hours = 0
-    const sweep = createUploadSweep(s3.buckets, () => abortedAt.push(hours))
-    for (; hours < 200; hours++) await sweep()
-    assert.equal(abortedAt, [24, SWEEPS_MAX, 8 * 24])
+    const pass = createUploadExpiry(s3.buckets, () => abortedAt.push(hours))
+    for (; hours < 200; hours++) await pass()
+    assert.equal(abortedAt, [24, PASSES_MAX, 8 * 24])
   })
 )
 

@@ -20,7 +20,7 @@ import type { StoredObject } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { base64Of } from '../../src/s3/checksums.ts'
-import { createUploadId, createUploadSweep, partKey, SWEEPS_MAX } from '../../src/s3/multipart-state.ts'
+import { createUploadExpiry, createUploadId, PASSES_MAX, partKey } from '../../src/s3/multipart-state.ts'
 import { codeOf, KEY, type TestS3, withBucket } from '../support/s3.ts'
 
 const Bucket = 'photos'
@@ -199,7 +199,7 @@ multipart(
 )
 
 multipart(
-  'an abandoned upload is aborted after seven days of sweeps, without using a clock',
+  'an abandoned upload is aborted after seven days of passes, without using a clock',
   withBucket(async (s3) => {
     const left = async () => (await s3.buckets.page(Bucket, { prefix: '\0', limit: 10 })).entries
     const upload = await begin(s3)
@@ -207,15 +207,15 @@ multipart(
     const [part] = (await left()) as StoredObject[]
     await s3.buckets.change(Bucket, [{ key: partKey(createUploadId(0), 1), object: part as StoredObject }])
     const reports: string[] = []
-    const newSweep = () => createUploadSweep(s3.buckets, (text) => reports.push(text))
-    let one = newSweep()
-    const other = newSweep()
-    for (let attempts = 0; attempts < SWEEPS_MAX; attempts++) {
-      if (attempts === 100) one = newSweep() // its node restarts
-      for (const sweep of [one, other]) await sweep()
+    const newPass = () => createUploadExpiry(s3.buckets, (text) => reports.push(text))
+    let one = newPass()
+    const other = newPass()
+    for (let attempts = 0; attempts < PASSES_MAX; attempts++) {
+      if (attempts === 100) one = newPass() // its node restarts
+      for (const pass of [one, other]) await pass()
       assert.is((await left()).length, 2) // a part of no upload went at once
     }
-    for (const sweep of [one, other]) await sweep()
+    for (const pass of [one, other]) await pass()
     assert.equal(reports, [`aborted the abandoned upload ${upload.UploadId} of "${Key}" in ${Bucket}`])
     assert.equal(await left(), [])
     assert.is(await codeOf(s3.client.send(new ListPartsCommand(upload))), 'NoSuchUpload')

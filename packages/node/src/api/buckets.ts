@@ -85,7 +85,7 @@ export interface OpenBucket {
   get(key: string): Promise<StoredObject | undefined>
   page(options: PageOptions): Promise<Page>
   /**
-   * Moves a lifecycle sweep's exclusive lower bound past keys that have no version due. Undefined if no
+   * Moves a lifecycle pass's exclusive lower bound past keys that have no version due. Undefined if no
    * further key has one.
    */
   skipUnexpired?(query: ExpiryQuery): Promise<string | undefined>

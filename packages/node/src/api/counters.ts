@@ -16,7 +16,10 @@ export interface Counters {
   requestsSent: number
   /** The size of the messages, and of the blocks and claims that were sent. */
   messageBytesSent: number
-  /** Messages that a timer sends: probes, gossip, voters' marks, and the root hashes of anti-entropy. */
+  /**
+   * Messages that a timer sends: probes, gossip, voters' rollback counters, and the root hashes of
+   * anti-entropy.
+   */
   periodicMessagesSent: number
   /** Hole punches that this node started. `Impossible`: an end was too old or had no outside address. */
   punchesSucceeded: number

@@ -1,7 +1,7 @@
 /**
  * Holds that protect running downloads from garbage collection. A hold is a root in the memory of the serving
  * node, so reading costs no message and no write. Before a node deletes blocks it asks the online nodes which
- * of them they hold, and skips those until its next full sweep. Direct uploads hold their blocks too, and a
+ * of them they hold, and skips those until its next full scan. Direct uploads hold their blocks too, and a
  * node whose collection is paused holds all blocks.
  */
 import { cidOfKey, dagBlocks, folderOf, keptAs } from '@cairn/blocks'

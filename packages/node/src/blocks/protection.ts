@@ -29,7 +29,7 @@ export interface Protection {
   /** Protects all blocks below a root until the returned function is called. */
   hold(root: CID): () => void
   /** Ends the claims of finished and abandoned uploads. */
-  sweep(): Promise<void>
+  releaseFinished(): Promise<void>
 }
 
 export function protectionOf(shell: ProtectionDeps): Protection {
@@ -37,7 +37,7 @@ export function protectionOf(shell: ProtectionDeps): Protection {
     put: (blocks, options) => shell.uploads.put(id, blocks, options),
     async end() {
       await shell.uploads.finish(id)
-      background(shell, shell.uploads.sweep())
+      background(shell, shell.uploads.releaseFinished())
     }
   })
   return {
@@ -54,13 +54,13 @@ export function protectionOf(shell: ProtectionDeps): Protection {
       }
     },
     hold: (root) => holdDownload(shell, root),
-    async sweep() {
-      background(shell, shell.claims.uploads.sweep())
+    async releaseFinished() {
+      background(shell, shell.claims.uploads.releaseAbandoned())
       // Among friends any upload may be a backup. Its blocks count against its owner's quota alone.
       const skipsTimeOff = isAmongFriends(shell.network)
       for (const id of await shell.uploads.abandon(uploadIdleMsOf(shell), { skipsTimeOff }))
         shell.log('warn', `deleting the blocks of a put that never finished (upload ${id})`)
-      await shell.uploads.sweep()
+      await shell.uploads.releaseFinished()
     }
   }
 }

@@ -4,8 +4,8 @@ import {
   type BlockKey,
   CairnError,
   counted,
-  EXCLUDED_MARK,
-  FULL_MARK,
+  EXCLUDED_PREFIX,
+  FULL_PREFIX,
   isQuotaRefusal,
   type PeerId,
   type SettledBlock
@@ -50,7 +50,7 @@ export function outcomeOf(
   }
   const short = rest.filter(({ receipts, wanted }) => receipts.length < wanted)
   const exclusion = short.length === 0 ? undefined : ownExclusion(shell)
-  const excluded = exclusion && `${EXCLUDED_MARK}${exclusion.message}; ${exclusion.shellHint}`
+  const excluded = exclusion && `${EXCLUDED_PREFIX}${exclusion.message}; ${exclusion.shellHint}`
   let savedBytes = 0
   for (const { compressed } of put.entries.values())
     if (compressed !== undefined) savedBytes += compressed.uncompressedSize - compressed.bytes.length
@@ -103,8 +103,8 @@ function tooFewReplicas(
   cidOf: (key: BlockKey) => CID
 ): CairnError {
   const [first] = failed as [SettledBlock]
-  if (failed.every(({ reason }) => reason?.includes(FULL_MARK))) {
-    const why = withNodeNames(shell, first.reason).replace(FULL_MARK, '')
+  if (failed.every(({ reason }) => reason?.includes(FULL_PREFIX))) {
+    const why = withNodeNames(shell, first.reason).replace(FULL_PREFIX, '')
     const isDiskFull = shell.store.usage().diskFull === true && !why.includes('disk')
     const disk = isDiskFull ? `; the disk of ${shell.nameOf(shell.id)} is full` : ''
     const hours = Math.max(1, Math.round(shell.core.config.uploadIdleFullMs / HOUR_MS))

@@ -5,7 +5,7 @@
 
 import { cidOfKey, keyOf } from '@cairn/blocks'
 import {
-  ASLEEP_MARK,
+  ASLEEP_PREFIX,
   type BlockKey,
   CairnError,
   type CoreAction,
@@ -408,7 +408,7 @@ function describeAttempts(shell: ReadsComponents, tried: readonly Tried[]): stri
 
 function asleepError(shell: ReadsComponents, cid: CID, sleepers: readonly PeerId[]): CairnError {
   const names = sleepers.map((id) => shell.nameOf(id)).join(', ')
-  return new CairnError('NO_PROVIDER', `no node could provide ${cid}: ${ASLEEP_MARK}${names}`, {
+  return new CairnError('NO_PROVIDER', `no node could provide ${cid}: ${ASLEEP_PREFIX}${names}`, {
     hint: `switch on ${sleepers.length === 1 ? 'that machine' : 'one of them'}, and try again`
   })
 }

@@ -2,7 +2,7 @@
  * Local writes of pushed, repaired and uploaded blocks. A block is reported as held only once it is durable.
  */
 
-import { type BlockKey, FULL_MARK, isDeleting } from '@cairn/core'
+import { type BlockKey, FULL_PREFIX, isDeleting } from '@cairn/core'
 import type { Entry } from '@cairn/store'
 import { asCairnError } from '../base/errors.ts'
 import type { Answer } from '../net/bulk-server.ts'
@@ -22,7 +22,7 @@ export async function storeEntries(shell: StoringDeps, entries: readonly Entry[]
     if (code === 'DISK_FAILED' || code === 'READ_ONLY') shell.log('error', message)
     const refused = code === 'BLOCK_CORRUPT' || code === 'BLOCK_TOO_LARGE' || code === 'BAD_CID'
     const outcome = code === 'FULL' ? 'full' : refused ? 'refused' : 'failed'
-    const reason = outcome === 'full' ? `${FULL_MARK}${message}` : message
+    const reason = outcome === 'full' ? `${FULL_PREFIX}${message}` : message
     return {
       items: entries.map(({ key }) =>
         absent.has(key) ? { key, outcome: 'absent' } : { key, outcome, reason }

@@ -38,7 +38,7 @@ export interface TreeCacheDeps extends Pick<Shell, 'log'> {
   bytesMax?: number
 }
 
-/** The cache, with the access that its sweep needs. */
+/** The cache, with the access that its eviction needs. */
 export interface OpenTreeCache extends TreeCache {
   readonly bytesMax: number
   readonly table: Pick<CacheTable, 'entries' | 'entriesAfter' | 'totals' | 'close'>

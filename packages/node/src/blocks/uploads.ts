@@ -126,8 +126,8 @@ export function createUploads(
     hasRefused: journal.hasRefused,
     releaseRefused: journal.releaseRefused,
     abandon: journal.abandon,
-    sweep: journal.sweep,
-    unswept: async () =>
+    releaseFinished: journal.releaseFinished,
+    unreleased: async () =>
       (await journal.list()).map(({ upload, startedAt }) => idOf(shell, upload, startedAt)),
     put: (upload, blocks, options = {}) =>
       putBlocks(state, { upload, blocks, keys: blocks.map(({ cid }) => keyOf(cid)) }, options),

@@ -34,14 +34,14 @@ import { createFlattener } from './flatten.ts'
 import { type Folds, mayWriteDeltas, startFolds } from './folds.ts'
 import { createKnownBuckets } from './known-buckets.ts'
 import { withLargeChanges } from './large-changes.ts'
-import { type LifecycleDeps, startLifecycleSweeps } from './lifecycle.ts'
+import { type LifecycleDeps, startLifecyclePasses } from './lifecycle.ts'
 import { withAgreedTime, withCorrectedDates } from './locked-writes.ts'
 import { bucketsWithMinCopies, checkCopies, type MinCopiesParts } from './min-copies.ts'
 import { type SalvageDeps, salvage } from './salvage.ts'
 import { type SettingsDeps, updateSettings } from './settings.ts'
 import { createTrash } from './trash.ts'
+import { startTrashExpiry, timeAmongFriends } from './trash-expiry.ts'
 import { createTrashRefs } from './trash-refs.ts'
-import { startTrashSweeps, timeAmongFriends } from './trash-sweep.ts'
 import { type BucketRef, createBucketTrees, sinceOf, timesOf } from './trees.ts'
 import { countedUsage, createUsageCounter } from './usage.ts'
 
@@ -223,9 +223,9 @@ export function createBuckets(
     usable: () => shell.usable(),
     log: (level, text) => shell.log(level, text)
   }
-  startLifecycleSweeps(lifecycle, (work) => shell.during(work))
+  startLifecyclePasses(lifecycle, (work) => shell.during(work))
   const entries = createTrashRefs(shell, bucketRefs)
-  startTrashSweeps(
+  startTrashExpiry(
     { ...lifecycle, ...(isAmongFriends(shell.network) && timeAmongFriends(clocks)), entries },
     (work) => shell.during(work)
   )

@@ -16,7 +16,7 @@ import {
   type StoredReplica
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import { type ForkPinDeps, pinForkState } from '../names/fork-pins.ts'
+import { type ForkPinDeps, pinDiscardedFork } from '../names/fork-pins.ts'
 import type { Changes } from './log-codec.ts'
 
 /** Call before a replica is discarded, and after the quorum read that has shown its log to be closed. */
@@ -43,7 +43,7 @@ export async function retainBypassedWrites(
   const upload = randomBytes(16).toString('hex')
   try {
     await shell.uploads.put(upload, blocks, { replicas, ack: 'quorum' })
-    await pinForkState(shell, state)
+    await pinDiscardedFork(shell, state)
   } finally {
     await shell.uploads.finish(upload)
   }

@@ -1,15 +1,16 @@
 /**
- * Lifecycle sweep. Every node that can open a bucket may sweep it; the one whose conditional write advances
- * the bucket's lifecycle entry does. Deletes take the commit path, so a changed or locked version is spared.
+ * Lifecycle pass. Every node that can open a bucket may make a pass over it; the one whose conditional write
+ * advances the bucket's lifecycle entry does. Deletes take the commit path, so a changed or locked version is
+ * spared.
  */
 import {
   type ExpiryChange,
   expiringPrefix,
   expiryChange,
   LIFECYCLE_KEY,
-  LIFECYCLE_SWEEP_MS,
+  LIFECYCLE_PASS_MS,
   listVersions,
-  nextSweep,
+  nextLifecyclePass,
   type ObjectVersion,
   SETTINGS_KEY,
   type StoredObject
@@ -23,10 +24,10 @@ import { hasStopped } from './flatten.ts'
 const DELETES_MAX = 200
 /** Versions that are evaluated on one snapshot, and so by rules that may have changed since. */
 const VERSIONS_PER_SNAPSHOT = 1_000
-/** Keys that the report of a sweep lists. */
+/** Keys that the report of a pass lists. */
 const EXAMPLES_MAX = 20
-/** Time that one sweep spends on a bucket, ms. The next one continues where it stopped. */
-const BUCKET_MS_MAX = LIFECYCLE_SWEEP_MS / 6
+/** Time that one pass spends on a bucket, ms. The next one continues where it stopped. */
+const BUCKET_MS_MAX = LIFECYCLE_PASS_MS / 6
 
 export interface LifecycleDeps {
   readonly buckets: Pick<Buckets, 'snapshot' | 'change'>
@@ -41,34 +42,34 @@ export interface LifecycleDeps {
   log(level: 'info' | 'warn', text: string): void
 }
 
-/** Sweeps at intervals until the node stops. @param during tracks work for shutdown */
-export function startLifecycleSweeps(
+/** Makes a pass at intervals until the node stops. @param during tracks work for shutdown */
+export function startLifecyclePasses(
   deps: LifecycleDeps,
   during: (work: Promise<void>) => Promise<void>
 ): void {
-  const sweep = async (): Promise<void> => {
+  const pass = async (): Promise<void> => {
     try {
-      await during(sweepBuckets(deps))
+      await during(applyLifecycleRules(deps))
     } catch (error) {
       if (hasStopped(deps)) return
       deps.log('warn', `cannot apply lifecycle rules: ${asCairnError(error).message}`)
     }
     if (!hasStopped(deps)) timer.refresh()
   }
-  const timer = setTimeout(sweep, LIFECYCLE_SWEEP_MS).unref()
+  const timer = setTimeout(pass, LIFECYCLE_PASS_MS).unref()
 }
 
-/** Sweeps all buckets that are due. A bucket that fails waits for the next sweep. */
-export async function sweepBuckets(deps: LifecycleDeps, bucketMsMax = BUCKET_MS_MAX): Promise<void> {
+/** Makes a pass over all buckets that are due. A bucket that fails waits for the next pass. */
+export async function applyLifecycleRules(deps: LifecycleDeps, bucketMsMax = BUCKET_MS_MAX): Promise<void> {
   for (const name of await deps.names()) {
     deps.usable()
     const deleted: Deleted = { count: 0, examples: [] }
     try {
-      await sweepBucket(deps, name, { untilMs: performance.now() + bucketMsMax, deleted })
+      await applyToBucket(deps, name, { untilMs: performance.now() + bucketMsMax, deleted })
     } catch (error) {
       if (!CairnError.is(error)) throw error
       deps.usable()
-      // The bucket is gone, is another node's to decrypt, or is being swept by another node.
+      // The bucket is gone, is another node's to decrypt, or another node is making its pass.
       if (['NOT_FOUND', 'WRONG_SECRET', 'PRECONDITION_FAILED'].includes(error.code)) continue
       deps.log('warn', `cannot apply the lifecycle rules of ${name}: ${error.message}`)
     } finally {
@@ -77,7 +78,7 @@ export async function sweepBuckets(deps: LifecycleDeps, bucketMsMax = BUCKET_MS_
   }
 }
 
-/** What a sweep has deleted in one bucket so far. It is reported also if the sweep fails. */
+/** What a pass has deleted in one bucket so far. It is reported also if the pass fails. */
 interface Deleted {
   count: number
   readonly examples: ExpiryChange[]
@@ -91,7 +92,7 @@ function reportOf(name: string, { count, examples }: Deleted): string {
   return `lifecycle rules expired ${count} objects or versions in ${name}: ${listed.join(', ')}${rest}`
 }
 
-async function sweepBucket(
+async function applyToBucket(
   deps: LifecycleDeps,
   name: string,
   { untilMs, deleted }: { untilMs: number; deleted: Deleted }
@@ -102,7 +103,7 @@ async function sweepBucket(
   const { lifecycle = [] } = await snapshot.settings()
   if (settings === undefined || expiringPrefix(lifecycle) === undefined) return
   const stored = { clockMs: last?.modifiedMs, settingsMs: settings.modifiedMs }
-  const times = nextSweep(stored, await deps.agreedTime(), deps.hasTrustedPeers())
+  const times = nextLifecyclePass(stored, await deps.agreedTime(), deps.hasTrustedPeers())
   if (times === undefined) return
   const record = async (before: Pick<StoredObject, 'etag'> | undefined, after: string | undefined) => {
     const etag = times.clockMs.toString(16).padStart(32, '0')

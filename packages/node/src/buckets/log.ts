@@ -43,7 +43,7 @@ export type NodeBucketLog = BucketLog<RefRecordView, Request, Changes>
 type Ports = LogCommitPorts<RefRecordView, Request, Update, Changes>
 
 const SUBJECT = 'bucket log/1'
-/** The sweep of the logs must not keep a stopped node's process alive. */
+/** The maintenance of the logs must not keep a stopped node's process alive. */
 const runtime = { ...systemRuntime, after: backgroundTimer }
 
 export interface LogParts extends EntryParts, Pick<Ports, 'prepare'> {

@@ -128,7 +128,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
 /** Whether a group's mark differs from that of the scanned pin, or the group has lost the pin's entry. */
 async function isGroupOutdated({ shell, scan, gone }: Job, group: RefName, pin: string): Promise<boolean> {
   const ref = await shell.refs.get(group)
-  if (ref === undefined) return false // the sweep of backup states creates it again
+  if (ref === undefined) return false // the review of backup states creates it again
   const isMarked = DAMAGED_MARK in ref.metadata
   if (isMarked !== scan.count() > 0) return true
   return !(await storedEntries(shell, ref.root, gone)).some((entry) => entry.pin === pin)

@@ -105,7 +105,9 @@ export function createTrash(parts: TrashParts): Trash {
 
 const isOf = (entry: TrashEntry, name: string): boolean => toRefName(entry.name) === toRefName(name)
 
-/** A lifetime that begins now, by the clocks of several nodes. If none answers, a sweep starts it again. */
+/**
+ * A lifetime that begins now, by the clocks of several nodes. If none answers, the expiry starts it again.
+ */
 async function timesOf(clocks: TrashParts['clocks'], lifetimeMs = TRASH_LIFETIME_MS) {
   const agreed = await clocks.agreedTime().catch((error: unknown) => {
     if (!CairnError.is(error, 'CLOCK_UNCONFIRMED')) throw error

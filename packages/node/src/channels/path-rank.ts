@@ -4,7 +4,7 @@ import { relayIn } from './address.ts'
 
 const punched = new WeakSet<Connection>()
 
-export function markPunched(connection: Connection): Connection {
+export function flagPunched(connection: Connection): Connection {
   punched.add(connection)
   return connection
 }

@@ -33,9 +33,9 @@ export interface ClaimedRoots {
   names(): Promise<string[]>
   /** The ids of the due names. After a start, that is every name with a log. */
   due(): Promise<string[]>
-  markDue(id: string): void
+  setDue(id: string): void
   /** Call while the log is locked. */
-  markFinished(id: string): void
+  setFinished(id: string): void
   /** The collection horizon of each name whose remaining roots wait for a higher one. */
   readonly waitingAt: Map<string, number>
 }
@@ -87,7 +87,7 @@ export function openClaimedRoots(shell: ClaimedRootsDeps, home: string): Claimed
       hasListedEarlierRun = true
       return [...due]
     },
-    markDue: (id) => void due.add(id),
-    markFinished: (id) => void due.delete(id)
+    setDue: (id) => void due.add(id),
+    setFinished: (id) => void due.delete(id)
   }
 }

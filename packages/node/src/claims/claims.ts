@@ -90,7 +90,7 @@ export function createNodeClaims(shell: ClaimsComponents): NodeClaims {
     listedFallbacks: fallbacks.listed,
     observe(record) {
       claimedRoots.standBy(record)
-      if (isRemovalOfSibling(shell, record)) claimedRoots.markDue(record.id)
+      if (isRemovalOfSibling(shell, record)) claimedRoots.setDue(record.id)
       fallbacks.observe(record)
       background(shell, uploads.creations.observe(record))
     },

@@ -1,7 +1,7 @@
 /**
  * Journals of the proposals that create a name or pin. The claims of a failed proposal end once a later
  * record of its ref is final, and a ref that was never created gets no such record. So each creation is
- * journalled like an upload. If it is abandoned, the sweep of that journal commits an empty record.
+ * journalled like an upload. If it is abandoned, the release of that journal commits an empty record.
  */
 import { keyOf } from '@cairn/blocks'
 import { claimSequence } from '@cairn/core'
@@ -11,7 +11,7 @@ import type { ClaimsState } from './state.ts'
 
 /** The upload id in the names of these journals. */
 export const NO_UPLOAD = '0'.repeat(32)
-/** Creations whose journals are deleted by their commit. Those of older ones are swept after a day. */
+/** Creations whose journals are deleted by their commit. Those of older ones are released after a day. */
 const CREATIONS_MAX = 4_096
 
 export function createCreations({ shell }: Pick<ClaimsState, 'shell'>, journals: DirectJournals): Creations {

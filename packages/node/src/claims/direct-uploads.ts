@@ -21,15 +21,15 @@ export function createDirectUploads(state: ClaimsState): DirectUploads {
   let isClosed = false
   const journals = openDirectJournals(state.shell.uploads.journal, {
     delayMs: () => horizonWindowMs(state.shell.core.config),
-    onDue: () => void (isClosed || background(state.shell, sweep('')))
+    onDue: () => void (isClosed || background(state.shell, releaseDue('')))
   })
   const clients = createClientUploads(state, journals)
-  const sweep = coalesce(async () => {
+  const releaseDue = coalesce(async () => {
     /** After one failure, a ref's other journals would fail too. */
     const failures = new Map<string, unknown>()
     for (const journal of await journals.due(uploadIdleMsOf(state.shell))) {
       if (failures.has(journal.id)) continue
-      await sweepJournal(state, journals, journal).catch((error) => failures.set(journal.id, error))
+      await releaseJournal(state, journals, journal).catch((error) => failures.set(journal.id, error))
     }
     for (const error of failures.values()) throw error
   })
@@ -58,10 +58,10 @@ export function createDirectUploads(state: ClaimsState): DirectUploads {
       const journal = journals.open(target)
       await journal.record(keys).finally(journal.close)
     },
-    async sweep({ now = false } = {}) {
+    async releaseAbandoned({ now = false } = {}) {
       await clients.expire({ now })
       if (now) journals.skipDelays()
-      await sweep('')
+      await releaseDue('')
     },
     pending: async () => (await journals.list()).map(({ id }) => id),
     has: async ({ id, sequence }) =>
@@ -73,7 +73,7 @@ export function createDirectUploads(state: ClaimsState): DirectUploads {
   }
 }
 
-async function sweepJournal(
+async function releaseJournal(
   state: ClaimsState,
   journals: DirectJournals,
   journal: StoredJournal

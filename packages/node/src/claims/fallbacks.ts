@@ -50,7 +50,9 @@ type FallbacksDeps = OwnKeysDeps & KnownClaimsDeps & StateCopiesDeps & DeletedLe
 
 /** Names whose last review is remembered. Any other starts from its oldest state that is still claimed. */
 const REVIEWS_MAX = 10_000
-/** Former fallbacks per name that wait for a sweep. Further ones are released like any other root. */
+/**
+ * Former fallbacks per name that wait for their tombstones. Further ones are released like any other root.
+ */
 const DROPPED_MAX = 4 * FALLBACKS_MAX
 
 export interface NameFallbacks {
@@ -61,7 +63,7 @@ export interface NameFallbacks {
   review(record: RefRecord): Promise<void>
   /**
    * Reviews the record unless that has been done, and ends these claims except on the blocks of its
-   * fallbacks. No review runs meanwhile, so no root becomes a fallback while this node sweeps it.
+   * fallbacks. No review runs meanwhile, so no root becomes a fallback while this node tombstones it.
    */
   endClaims(record: RefRecord, claims: TreeClaims): Promise<void>
   /** Ends the claims on the data of deleted files that only fallbacks have. */
@@ -87,7 +89,10 @@ interface Review {
   copiesVersion?: number
   /** The record and the placement's version at the last review, and whether too few nodes were online. */
   reviewed?: { hash: string; version: number; hadShortage: boolean } | undefined
-  /** Former fallbacks that wait for a sweep. A lagging holder may have shown a swept root as claimed. */
+  /**
+   * Former fallbacks that wait for their tombstones. A lagging holder may have shown a tombstoned root as
+   * claimed.
+   */
   dropped: readonly Uint8Array[]
   /** The root and the fallbacks for which the deleted files were last freed. */
   freed?: { root: Uint8Array; states: readonly NameState[] }

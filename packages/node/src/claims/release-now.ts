@@ -23,14 +23,14 @@ export async function releaseNow(
   }
   fallbacks.expedite()
   if (scope === 'all') await replicaChanges.resume().catch(warn)
-  await uploads.sweep({ now: true }).catch(warn)
+  await uploads.releaseAbandoned({ now: true }).catch(warn)
 
   const uncollected = new Set([...namesWithOldRoots(state), ...(await fallbacks.due())])
   for (const id of new Set([...uncollected, ...(scope === 'all' ? await claimedRoots.due() : [])])) {
     try {
       const outcome = await releaseName(state, id, { withHistory: uncollected.has(id) })
       hasFailed ||= outcome === 'no-quorum' && uncollected.has(id)
-      if (typeof outcome === 'object' && uncollected.delete(id)) markCollected(state, outcome)
+      if (typeof outcome === 'object' && uncollected.delete(id)) reportCollected(state, outcome)
     } catch (error) {
       warn(error)
     }
@@ -74,7 +74,7 @@ async function releaseName(
 }
 
 /** Otherwise a removed name would be released again by every call, until its scheduled collection. */
-function markCollected({ shell }: ClaimsState, { id, hash }: RefRecord): void {
+function reportCollected({ shell }: ClaimsState, { id, hash }: RefRecord): void {
   if (shell.core.refs.gc.seen.get(id)?.busy === false)
     shell.dispatch({ type: 'ref-collected', id, hash, expired: false, failed: false })
 }

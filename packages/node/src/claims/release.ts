@@ -102,7 +102,7 @@ export async function releaseLoggedRoots(
     const current = await log.read()
     const rest = withoutRoots(current, withoutRoots(logged, plan.remaining))
     if (rest.length < current.length) await log.replace(rest)
-    if (plan.isFinished && current.length === logged.length) claimedRoots.markFinished(best.id)
+    if (plan.isFinished && current.length === logged.length) claimedRoots.setFinished(best.id)
   })
   if (plan.isDeferred) claimedRoots.waitingAt.set(best.id, horizon)
   else claimedRoots.waitingAt.delete(best.id)

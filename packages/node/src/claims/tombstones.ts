@@ -100,7 +100,7 @@ function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks
     *tombstone(keys) {
       for (const by of signersOf(shell)) {
         const claim = { kind, id, sequence, live, by }
-        // Graceful, or the next collection could ask a holder that lags, and sweep the same trees again.
+        // Graceful, or the next collection could ask a holder that lags, and walk the same trees again.
         const options = { replicas, ack: 'quorum', graceful: true, claim } as const
         yield* promiseTask(shell.uploads.claim(uploadFor(claims), keys, options))
       }

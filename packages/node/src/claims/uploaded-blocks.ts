@@ -49,7 +49,7 @@ export function uploadedBlocks({ getBlock, hasCapacity }: UploadedBlocksDeps): U
     return fits
   }
   /** The walk of the commit reports a node that is malformed or unreadable. */
-  const markGap = (error: unknown): void => {
+  const recordGap = (error: unknown): void => {
     if (!CairnError.is(error)) throw error
     hasGaps = true
   }
@@ -59,12 +59,12 @@ export function uploadedBlocks({ getBlock, hasCapacity }: UploadedBlocksDeps): U
       for (const link of linksOf(cid, bytes))
         if (linked.add(link.cid) && claimed.has(link.cid)) claimedAndLinked++
     } catch (error) {
-      markGap(error)
+      recordGap(error)
     }
   }
   const readLinks = async (nodes: readonly CID[]): Promise<void> => {
     for (let at = 0; at < nodes.length && hasSpace() && !hasGaps; at += READS_MAX) {
-      const read = (cid: CID) => getBlock(cid).then((bytes) => addLinks(cid, bytes), markGap)
+      const read = (cid: CID) => getBlock(cid).then((bytes) => addLinks(cid, bytes), recordGap)
       await Promise.all(nodes.slice(at, at + READS_MAX).map(read))
     }
   }

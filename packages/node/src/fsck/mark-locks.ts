@@ -8,10 +8,11 @@ import type { MarkScope } from './mark-scopes.ts'
 import { type Findings, findBelow, type MarkWalk, obstacleAmong, type ScopeResult } from './mark-walk.ts'
 
 /**
- * Withholds the candidates that the locks reach, and adds their gaps to the result.
+ * Keeps the blocks of locked backup states from being deleted, even if no name retains them any more. If a
+ * folder of such a state cannot be read, it adds a gap to the result, so that the blocks below it stay too.
  * @param isShort the node is short of space, so the gap of a name holds back only that name's blocks
  */
-export async function markLocks(
+export async function withholdLockedBlocks(
   walk: MarkWalk,
   scope: MarkScope,
   { result, isShort, nameOf }: { result: ScopeResult; isShort: boolean } & Pick<Shell, 'nameOf'>

@@ -27,7 +27,7 @@ import { withScratchSet } from '../home/scratch.ts'
 import { listRecords, type RecordListing, type RecordListingDeps } from '../names/record-listing.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { type MarkFallbacksDeps, markFallbacks } from './mark-fallbacks.ts'
-import { markLocks } from './mark-locks.ts'
+import { withholdLockedBlocks } from './mark-locks.ts'
 import { isComplete, type PartialMark, resumeMark } from './mark-resume.ts'
 import { type MarkScope, type MarkScopesDeps, scopesOf } from './mark-scopes.ts'
 import { type MarkWalk, type MarkWalkDeps, markScope } from './mark-walk.ts'
@@ -72,7 +72,7 @@ export async function runMark(
   const judgeScope = async (walk: MarkWalk, scope: MarkScope): Promise<void> => {
     const { signers } = scope
     const result = await markScope(walk, scope)
-    await markLocks(walk, scope, { result, isShort, nameOf: shell.nameOf })
+    await withholdLockedBlocks(walk, scope, { result, isShort, nameOf: shell.nameOf })
     await markFallbacks(shell, walk, scope, { result, isShort })
     const { hidden, underclaimed, doubt } = result
     const gaps = [...listingGaps, ...result.gaps]

@@ -182,11 +182,11 @@ async function release(
   scope: 'collector' | 'all'
 ): Promise<{ pending: string[]; hasFailed: boolean }> {
   const { crypto, core, uploads } = shell
-  await shell.during(uploads.sweep()).catch((error: unknown) => {
+  await shell.during(uploads.releaseFinished()).catch((error: unknown) => {
     if (!CairnError.is(error)) throw error
     shell.log('warn', `could not release finished uploads: ${error.message}`)
   })
-  const unswept = await uploads.unswept()
+  const uploadIds = await uploads.unreleased()
   await shell.drained()
   const names = await shell.during(shell.claims.releaseNow(scope))
   const unreleased = new Set([...names.pending, ...names.withFallbacks])
@@ -198,7 +198,7 @@ async function release(
   const of = (kind: 'ref' | 'upload', id: string) =>
     signers.map((owner) => claimantOf({ kind, owner, id }, crypto.sha256))
   const pending = [
-    ...unswept.flatMap((id) => of('upload', id)),
+    ...uploadIds.flatMap((id) => of('upload', id)),
     ...[...unreleased].flatMap((id) => of('ref', id)),
     ...records.flatMap(({ record }) => claimantsOf(shell, record, signers).all)
   ]

@@ -79,7 +79,7 @@ export async function openDamageLog(
       missing.delete(key)
       if (heads[i] === undefined && !surplus.has(key))
         missing.add(key) // moved to the end, so that the others are checked too
-      else markRepaired(state, key, surplus.has(key))
+      else recordRepaired(state, key, surplus.has(key))
     })
   }
   const schedule = (): void => {
@@ -129,7 +129,7 @@ export async function openDamageLog(
   }
 }
 
-function markRepaired(state: DamageState, key: BlockKey, isSurplus: boolean): void {
+function recordRepaired(state: DamageState, key: BlockKey, isSurplus: boolean): void {
   const healedMs = Date.now()
   for (const entry of state.entries) {
     if (entry.key !== key || entry.healedMs !== undefined) continue

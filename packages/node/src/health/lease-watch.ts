@@ -49,7 +49,7 @@ export function withLeaseWatch(
   if (rules === undefined) return losses
   const path = join(shell.home.path, CONTACT_FILE)
   const [serial, everyMs] = [serialQueue(), siblingRoundMs(rules)]
-  let isMarked = false
+  let isMarkerSet = false
   let saved: { contact: Contact | undefined } | undefined
   const update = async (): Promise<void> => {
     shell.usable()
@@ -59,8 +59,8 @@ export function withLeaseWatch(
     const inContact = isLeaseRenewed(shell.core)
     const isInDoubt = last?.siblings !== now.siblings || mayHaveLostLease(rules, last.atMs, now.atMs)
     // A check without contact may miss names, so another one follows when the contact is back.
-    if (isInDoubt && (inContact || !isMarked)) await losses.marker.mark()
-    isMarked = isInDoubt && !inContact
+    if (isInDoubt && (inContact || !isMarkerSet)) await losses.marker.set()
+    isMarkerSet = isInDoubt && !inContact
     if (inContact && (isInDoubt || now.atMs - last.atMs >= everyMs / 2)) {
       await writeContact(path, now)
       saved.contact = now

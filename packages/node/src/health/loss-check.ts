@@ -69,44 +69,48 @@ export function createLossCheck(shell: LossCheckDeps, walker: Walker, marker: Lo
   }
   /** The last result that this node has seen. */
   let previous = INTACT
-  /** Whether a walk has found the marked names complete, as after their data was stored again. */
-  let areMarksOutdated = false
+  /** Whether a walk has found the flagged names complete, as after their data was stored again. */
+  let areFlagsOutdated = false
   /** What is known to be lost stays reported until a walk has ended. */
-  const meanwhile = async (counted: Safety, hasMarks: boolean, gap?: string): Promise<Safety> => {
-    const marked = hasMarks && !areMarksOutdated ? await markedNames(shell) : []
-    const isUnmarked = (one: LostName) =>
-      !marked.some(({ owner, name }) => owner === one.owner && name === one.name)
-    const lost = [...marked, ...previous.lost.filter(isUnmarked)]
+  const meanwhile = async (counted: Safety, hasDamageFlags: boolean, gap?: string): Promise<Safety> => {
+    const flagged = hasDamageFlags && !areFlagsOutdated ? await flaggedNames(shell) : []
+    const isUnflagged = (one: LostName) =>
+      !flagged.some(({ owner, name }) => owner === one.owner && name === one.name)
+    const lost = [...flagged, ...previous.lost.filter(isUnflagged)]
     return lost.length > 0 ? withLosses(shell, counted, { ...previous, lost }) : unchecked(counted, gap)
   }
   return async (counted, outlook) => {
-    const mark = await marker.current()
+    const markerVersion = await marker.current()
     const survey = await surveyLosses(shell)
     const { token, silent } = survey
     const reports = [...survey.reports.values()]
-    const hasMarks = reports.some(({ hasDamagedNames }) => hasDamagedNames)
+    const hasDamageFlags = reports.some(({ hasDamagedNames }) => hasDamagedNames)
     losses.recordWalk(walkAgeMs(reports))
     if (token === undefined)
-      return await meanwhile(counted, hasMarks, `no answer from ${namesOf(shell, silent)}`)
+      return await meanwhile(counted, hasDamageFlags, `no answer from ${namesOf(shell, silent)}`)
     const isKnown = isVerified(token, reports)
-    if (!isKnown && !needsWalkNow({ ...outlook, isLossLikely: hasMarks || mark !== undefined }))
+    if (
+      !isKnown &&
+      !needsWalkNow({ ...outlook, isLossLikely: hasDamageFlags || markerVersion !== undefined })
+    )
       return counted
     const result = isKnown ? INTACT : await walkResult(survey, token)
-    if (result === undefined) return await meanwhile(counted, hasMarks)
+    if (result === undefined) return await meanwhile(counted, hasDamageFlags)
     previous = result
-    if (result.gap === undefined) areMarksOutdated = hasMarks && !result.lost.some(({ isMarked }) => isMarked)
+    if (result.gap === undefined)
+      areFlagsOutdated = hasDamageFlags && !result.lost.some(({ isMarked }) => isMarked)
     if (result.lost.length > 0) {
       await marker.confirm()
       return withLosses(shell, counted, result)
     }
-    if (result.gap !== undefined) return await meanwhile(counted, hasMarks, result.gap)
+    if (result.gap !== undefined) return await meanwhile(counted, hasDamageFlags, result.gap)
     losses.verifiedTokens = withVerified(losses.verifiedTokens, token)
-    await marker.clear(mark)
+    await marker.clear(markerVersion)
     return counted
   }
 }
 
-async function markedNames(shell: LossCheckDeps): Promise<LostName[]> {
+async function flaggedNames(shell: LossCheckDeps): Promise<LostName[]> {
   const all = (await Promise.all(recoverableOwners(shell).map((owner) => shell.refs.list(owner)))).flat()
   return all
     .filter(({ name, metadata }) => isReportedDamage(name, metadata[DAMAGED_MARK]))
@@ -125,16 +129,16 @@ function unchecked(counted: Safety, gap?: string): Safety {
 function withLosses(shell: LossCheckDeps, counted: Safety, result: WalkResult): Safety {
   const { claimer, network } = shell
   const { lost, lostBlocks } = result
-  const unmarked = lost.filter(({ isMarked }) => !isMarked)
-  const marked = lost.filter(({ isMarked }) => isMarked).slice(0, PROBLEMS_MAX)
-  const nameProblems: NameProblem[] = marked.map((one) => problemOf(one, claimer.shared))
+  const unflagged = lost.filter(({ isMarked }) => !isMarked)
+  const flagged = lost.filter(({ isMarked }) => isMarked).slice(0, PROBLEMS_MAX)
+  const nameProblems: NameProblem[] = flagged.map((one) => problemOf(one, claimer.shared))
   const describe = () =>
-    network.genesis === undefined ? lostText(unmarked, recoverableOwners(shell)) : expiredText(unmarked)
+    network.genesis === undefined ? lostText(unflagged, recoverableOwners(shell)) : expiredText(unflagged)
   const [none = 0, ...others] = counted.byCopies
   return {
     ...counted,
     verdict: 'lost',
-    reason: unmarked.length === 0 ? counted.reason : describe(),
+    reason: unflagged.length === 0 ? counted.reason : describe(),
     blocks: counted.blocks + lostBlocks,
     byCopies: [none + lostBlocks, ...others],
     lostRoots: [...new Set(lost.flatMap(({ root, isEarlier }) => (isEarlier ? [] : root)))],

@@ -17,13 +17,13 @@ const MARKER_FILE = 'possible-loss'
 
 export interface LossMarker {
   /** Call before blocks that may have no other copy are given up. Durable when it resolves. */
-  mark(): Promise<void>
+  set(): Promise<void>
   /** Call when a walk has found a loss. */
   confirm(): Promise<void>
-  /** Identifies the mark. Undefined if there is none. */
+  /** Identifies the marker. Undefined if there is none. */
   current(): Promise<number | undefined>
-  /** Removes this mark, unless a later one has replaced it. */
-  clear(mark: number | undefined): Promise<void>
+  /** Removes this marker, unless a later one has replaced it. */
+  clear(seen: number | undefined): Promise<void>
   /** Like `current`, but a loss that was found counts for the rest of this run. */
   latestLoss(): Promise<number | undefined>
 }
@@ -31,47 +31,47 @@ export interface LossMarker {
 export function createLossMarker(shell: Pick<Shell, 'home' | 'losses' | 'log'>): LossMarker {
   const path = join(shell.home.path, MARKER_FILE)
   const serial = serialQueue()
-  let marks = 0
+  let version = 0
   let hasFoundLoss = false
   /** Whether the file exists. Undefined until it is read. */
-  let isMarked: boolean | undefined
+  let isSet: boolean | undefined
   const current = async (): Promise<number | undefined> => {
-    const exists = isMarked ?? (await readIfExists(path)) !== undefined
-    isMarked ??= exists
-    return isMarked ? marks : undefined
+    const exists = isSet ?? (await readIfExists(path)) !== undefined
+    isSet ??= exists
+    return isSet ? version : undefined
   }
   const write = (): Promise<void> => {
-    marks++
-    isMarked = true
+    version++
+    isSet = true
     return serial(() => writeAtomically(path, ''))
   }
   return {
     current,
-    mark() {
+    set() {
       shell.losses.record()
       return write()
     },
     async confirm() {
       hasFoundLoss = true
-      if (isMarked !== true) await attempt(shell, `cannot save ${path}`, write)
+      if (isSet !== true) await attempt(shell, `cannot save ${path}`, write)
     },
-    async clear(mark) {
-      if (mark !== marks) return
-      isMarked = false
+    async clear(seen) {
+      if (seen !== version) return
+      isSet = false
       await attempt(shell, `cannot remove ${path}`, () => serial(() => rm(path, { force: true })))
     },
-    latestLoss: async () => (hasFoundLoss ? marks : await current())
+    latestLoss: async () => (hasFoundLoss ? version : await current())
   }
 }
 
 /** The commands that may give up only copies. */
-export function withLossMarks(
+export function withLossMarker(
   shell: Pick<Shell, 'core' | 'home' | 'nameOf' | 'network' | 'refs'>,
   { disks, forget }: Pick<CairnNode, 'disks' | 'forget'>,
-  { mark }: LossMarker
+  { set }: LossMarker
 ): Pick<CairnNode, 'disks' | 'forget'> {
-  const markingIf = async <T>(dropsCopies: boolean, change: () => Promise<T>): Promise<T> => {
-    if (dropsCopies) await mark()
+  const settingIf = async <T>(dropsCopies: boolean, change: () => Promise<T>): Promise<T> => {
+    if (dropsCopies) await set()
     return await change()
   }
   const hasSingleCopies = async (): Promise<boolean> =>
@@ -83,9 +83,9 @@ export function withLossMarks(
   return {
     disks: {
       list: disks.list,
-      add: async (disk) => markingIf(await hasOfflineCopies(), () => disks.add(disk)),
-      drain: async (path, options) => markingIf(await hasOfflineCopies(), () => disks.drain(path, options))
+      add: async (disk) => settingIf(await hasOfflineCopies(), () => disks.add(disk)),
+      drain: async (path, options) => settingIf(await hasOfflineCopies(), () => disks.drain(path, options))
     },
-    forget: (id) => markingIf(shell.network.replicas === 1, () => forget(id))
+    forget: (id) => settingIf(shell.network.replicas === 1, () => forget(id))
   }
 }

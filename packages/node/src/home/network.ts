@@ -24,7 +24,7 @@ const KEY_INVITE_VERSION = 3
 const FRIENDS_INVITE_VERSION = 4
 /** Enough to tell a mistyped invite (1 of 2^32 slips through) from a wrong secret. */
 const CHECK_BYTES = 4
-const INVITE_MARK = '/cairn/'
+const INVITE_SEPARATOR = '/cairn/'
 
 export interface Network {
   /** 32 hexadecimal digits. */
@@ -133,7 +133,7 @@ export function inviteText(invite: Invite & Required<Pick<Invite, 'network'>>): 
   ]
   const body = Buffer.concat([Buffer.of(version), Buffer.from(network, 'hex'), ...proof])
   const token = Buffer.concat([body, checkOf(body)]).toString('base64url')
-  return `${addresses.join(',')}${INVITE_MARK}${token}`
+  return `${addresses.join(',')}${INVITE_SEPARATOR}${token}`
 }
 
 const checkOf = (body: Uint8Array) => createHash('sha256').update(body).digest().subarray(0, CHECK_BYTES)
@@ -141,11 +141,15 @@ const checkOf = (body: Uint8Array) => createHash('sha256').update(body).digest()
 /** Parses an invite, or the plain address of a node of an open network. @throws CairnError BAD_INVITE */
 export function parseInvite(text: string): Invite {
   const trimmed = text.trim()
-  const mark = trimmed.lastIndexOf(INVITE_MARK)
-  const addresses = (mark < 0 ? trimmed : trimmed.slice(0, mark)).split(',').map((one) => one.trim())
+  const separatorAt = trimmed.lastIndexOf(INVITE_SEPARATOR)
+  const addresses = (separatorAt < 0 ? trimmed : trimmed.slice(0, separatorAt))
+    .split(',')
+    .map((one) => one.trim())
   if (addresses.length > INVITE_ADDRESSES_MAX) throw bad(`it has ${addresses.length} addresses`)
   for (const address of addresses) checkAddress(address)
-  return mark < 0 ? { addresses } : { addresses, ...parseToken(trimmed.slice(mark + INVITE_MARK.length)) }
+  return separatorAt < 0
+    ? { addresses }
+    : { addresses, ...parseToken(trimmed.slice(separatorAt + INVITE_SEPARATOR.length)) }
 }
 
 /** Like `parseInvite`, but also accepts a host and port without a node id: whichever node answers there. */

@@ -13,7 +13,7 @@ import { BATCH_KEYS } from './claim-journal.ts'
 import { sinceStart } from './running-idle.ts'
 import type { SharedJournal } from './shared-journal.ts'
 
-/** A sweep pauses after each full batch for as long as the batch took, up to this time, ms. An estimate. */
+/** A release pauses after each full batch for as long as the batch took, up to this time, ms. An estimate. */
 const PAUSE_MS_MAX = 250
 /** File header: the start time (8 bytes) and the replication factor. */
 const HEAD_BYTES = 9
@@ -48,8 +48,8 @@ export interface UploadJournal {
    */
   abandon(idleMs: number, options?: { skipsTimeOff: boolean }): Promise<string[]>
   /** Ends the claims of finished uploads. Failures are retried by the next call. */
-  sweep(): Promise<void>
-  /** The uploads that are open, or finished and not swept yet. */
+  releaseFinished(): Promise<void>
+  /** The uploads that are open, or finished and not released yet. */
   list(): Promise<StartedUpload[]>
 }
 
@@ -200,7 +200,7 @@ export function openUploadJournal(
       await journal.remove(name)
     }
   }
-  const sharedSweep = coalesce(async () => {
+  const sharedRelease = coalesce(async () => {
     await endClaims(await finishedUploads('ending'))
     const unchecked = await finishedUploads('unchecked')
     const adopted = unchecked.length === 0 ? undefined : await ports.adoptedAmong(unchecked)
@@ -279,6 +279,6 @@ export function openUploadJournal(
       }
       return uploads
     },
-    sweep: () => sharedSweep('')
+    releaseFinished: () => sharedRelease('')
   }
 }

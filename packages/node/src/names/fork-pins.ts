@@ -47,7 +47,7 @@ export async function retainForks(state: RefsState, next: RefRecord): Promise<vo
   const forks = localForks()
   if (forks.length === 0) return
   try {
-    for (const one of forkStatesToRetain({ best, forks }, next)) await pinForkState(shell, one)
+    for (const one of forkStatesToRetain({ best, forks }, next)) await pinDiscardedFork(shell, one)
   } catch (cause) {
     if (!CairnError.is(cause)) throw cause
     const outcome = `${fromRefName(next.name)} was not changed, because the other side of its fork`
@@ -63,8 +63,12 @@ function unknownFork({ name }: RefRecord): CairnError {
   return new CairnError('BAD_REQUEST', message, { hint: 'read the name again, and list only its own forks' })
 }
 
-/** Pins what is left of a state. @throws CairnError UNREACHABLE if an offline node may have more of it */
-export function pinForkState(shell: ForkPinDeps, forked: ForkState): Promise<void> {
+/**
+ * Pins a state from the losing side of a fork for a limited time, so that the user can still restore it. The
+ * pin covers the blocks that still exist.
+ * @throws CairnError UNREACHABLE if an offline node may have more of them
+ */
+export function pinDiscardedFork(shell: ForkPinDeps, forked: ForkState): Promise<void> {
   const root = CID.decode(forked.root)
   const terms = forkPinTerms(forked)
   return withLossScan(shell, {}, async (scan) => {

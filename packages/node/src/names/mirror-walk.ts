@@ -1,5 +1,5 @@
 /**
- * Mark and sweep for mirrors: claims every block that the mirrored ref retains, fetching the missing ones,
+ * The walk of a mirror: claims every block that the mirrored ref retains, fetching the missing ones,
  * and releases the rest. Local leaves are looked up in the index, not read.
  */
 import { dagBlocks, keyOf, READ_AHEAD_BLOCKS } from '@cairn/blocks'
@@ -32,12 +32,16 @@ const PAGE = 512
 const FILL_MAX = 0.9
 /** Maximum visited nodes remembered, at 50 bytes each, so that another root does not walk them again. */
 const VISITED_MAX = 1_000_000
-/** Maximum marks per walk, at 8 bytes each. Beyond it nothing is collected, and a warning is logged. */
-const MARKS_MAX = 8_000_000
+/**
+ * Maximum reached blocks per walk, at 8 bytes each. Beyond it nothing is collected, and a warning is logged.
+ */
+const REACHED_MAX = 8_000_000
 const NOTHING = new Uint8Array()
 
-/** The mark set: 52 bits of each block's hash. A collision keeps one block too many, never one too few. */
-export interface Marks {
+/**
+ * The reached blocks: 52 bits of each block's hash. A collision keeps one block too many, never one too few.
+ */
+export interface ReachedSet {
   add(key: BlockKey): void
   has(key: BlockKey): boolean
   readonly isFull: boolean
@@ -46,15 +50,15 @@ export interface Marks {
 /** The first 13 hexadecimal digits of the digest, which a double holds exactly. */
 const bitsOf = (key: BlockKey): number => Number.parseInt(key.slice(4, 17), 16)
 
-export function createMarks(): Marks {
+export function createReachedSet(): ReachedSet {
   let bits = new Float64Array(1_024)
   let size = 0
   let sorted = true
   return {
     add(key) {
-      if (size === MARKS_MAX) return
+      if (size === REACHED_MAX) return
       if (size === bits.length) {
-        const more = new Float64Array(Math.min(MARKS_MAX, 2 * size))
+        const more = new Float64Array(Math.min(REACHED_MAX, 2 * size))
         more.set(bits)
         bits = more
       }
@@ -74,7 +78,7 @@ export function createMarks(): Marks {
       return low < size && bits[low] === wanted
     },
     get isFull() {
-      return size === MARKS_MAX
+      return size === REACHED_MAX
     }
   }
 }
@@ -94,7 +98,7 @@ export interface Walk {
    */
   roots: readonly CID[]
   signal: AbortSignal
-  marks: Marks
+  reached: ReachedSet
   onProgress(walked: Walked): void
 }
 
@@ -105,7 +109,7 @@ function mirrorClaimant({ id: owner, crypto }: MirrorWalkDeps, id: string): stri
 export interface MirrorProgress {
   /** Totals of the walk of the first root. */
   totals: Walked
-  /** Whether the other roots were walked completely too. Only then is every unmarked block garbage. */
+  /** Whether the other roots were walked completely too. Only then is every unreached block garbage. */
   isAll: boolean
 }
 
@@ -130,7 +134,7 @@ export async function holdAll(shell: MirrorWalkDeps, walk: Walk): Promise<Mirror
 
 /** Returns a function that claims all blocks below a root, and reports what was walked so far. */
 function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walked> {
-  const { marks, signal } = walk
+  const { reached, signal } = walk
   const walked: Walked = { blocks: 0, bytes: 0 }
   const visited = cidSet()
   const sizes = new Map<BlockKey, number>()
@@ -163,7 +167,7 @@ function holder(shell: MirrorWalkDeps, walk: Walk): (root: CID) => Promise<Walke
     for await (const { cid } of dagBlocks(root, getBlock, options)) {
       signal.throwIfAborted()
       const key = keyOf(cid)
-      marks.add(key)
+      reached.add(key)
       if (!isLeaf(cid) && visited.size < VISITED_MAX) visited.add(cid)
       walked.blocks++
       walked.bytes += sizes.get(key) ?? 0

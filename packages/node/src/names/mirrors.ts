@@ -26,7 +26,7 @@ import { monotonicMs } from '../shell/loop.ts'
 import type { NodeMirrors, NodeRefs } from '../shell/names.ts'
 import type { Reads, RefName } from '../shell/reads.ts'
 import type { Runtime } from '../shell/runtime.ts'
-import { createMarks, freeRest, holdAll, type Marks, type Walked } from './mirror-walk.ts'
+import { createReachedSet, freeRest, holdAll, type ReachedSet, type Walked } from './mirror-walk.ts'
 import { promote } from './promotion.ts'
 
 interface MirrorsComponents extends Runtime {
@@ -44,8 +44,8 @@ type Action<T extends MirrorAction['type']> = Extract<MirrorAction, { type: T }>
 
 interface Work {
   abort: AbortController
-  /** The marks of the last complete fetch. */
-  marks: Marks | undefined
+  /** The blocks of the last complete fetch. */
+  reached: ReachedSet | undefined
   walked: Walked | undefined
 }
 
@@ -102,7 +102,7 @@ function knownMirror(state: State, ref: RefName): Mirror {
 }
 
 function workOf({ works }: State, id: string): Work {
-  const known = works.get(id) ?? { abort: new AbortController(), marks: undefined, walked: undefined }
+  const known = works.get(id) ?? { abort: new AbortController(), reached: undefined, walked: undefined }
   works.set(id, known)
   return known
 }
@@ -180,15 +180,15 @@ async function fetchRoot(state: State, action: Action<'mirror-fetch'>): Promise<
   const { shell } = state
   const work = workOf(state, id)
   const { signal } = work.abort
-  const marks = createMarks()
-  work.marks = undefined
+  const reached = createReachedSet()
+  work.reached = undefined
   work.walked = { blocks: 0, bytes: 0 }
   const event = { type: 'mirror-fetched', id, generation } as const
   try {
-    const walk = { id, generation, roots: rootsOf(record), signal, marks }
+    const walk = { id, generation, roots: rootsOf(record), signal, reached }
     const { totals, isAll } = await holdAll(shell, { ...walk, onProgress: (now) => (work.walked = now) })
     // Unreadable blocks may become available again, so nothing is collected until the next update.
-    work.marks = isAll ? marks : undefined
+    work.reached = isAll ? reached : undefined
     shell.dispatch({ ...event, outcome: { type: 'complete', ...totals } })
   } catch (error) {
     if (signal.aborted) return
@@ -218,14 +218,15 @@ async function persistMirror(state: State, { id, kept: saved }: Action<'mirror-p
 /** Ends the mirror's claims on blocks outside its last complete fetch; with `all`, on every block. */
 async function freeBlocks(state: State, { id, generation, all }: Action<'mirror-free'>): Promise<void> {
   const { shell } = state
-  const { marks, abort } = workOf(state, id)
+  const { reached, abort } = workOf(state, id)
   const walk = { id, generation, signal: abort.signal }
   try {
     if (all) await freeRest(shell, walk, () => false)
-    else if (marks?.isFull === true) shell.log('warn', 'a mirror has too many blocks to collect its garbage')
-    else if (marks !== undefined) await freeRest(shell, walk, marks.has)
+    else if (reached?.isFull === true)
+      shell.log('warn', 'a mirror has too many blocks to collect its garbage')
+    else if (reached !== undefined) await freeRest(shell, walk, reached.has)
   } finally {
-    workOf(state, id).marks = undefined
+    workOf(state, id).reached = undefined
     shell.dispatch({ type: 'mirror-freed', id, generation })
   }
 }

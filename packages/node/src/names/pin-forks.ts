@@ -18,7 +18,7 @@ import {
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'
-import { type ForkPinDeps, pinForkState } from './fork-pins.ts'
+import { type ForkPinDeps, pinDiscardedFork } from './fork-pins.ts'
 import { withLossScan } from './loss-scan.ts'
 import { change, createPinsState, leaveGroup } from './pin-updates.ts'
 import { createPins } from './pins.ts'
@@ -40,7 +40,7 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   if (ours === undefined) {
     // Without a list of puts, a pin of another age may be older or newer, and is retained for a while.
     if (!(PUTS_KEY in fork.metadata) && current.metadata.created !== fork.metadata.created)
-      await pinForkState(shell, { ...fork, root: root.bytes })
+      await pinDiscardedFork(shell, { ...fork, root: root.bytes })
     else if (isUnseenPut(fork, [current, ...current.forks])) await addSeparately(shell, theirs, fork)
     return
   }

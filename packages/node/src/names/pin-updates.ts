@@ -99,7 +99,7 @@ export async function change<Unchanged extends Pin | undefined>(
     if (!isNext(result)) return result
     const request = { ...requestOf(result, now), anew: true }
     try {
-      if (first !== undefined) await markSiblings(shell, first)
+      if (first !== undefined) await flagSiblings(shell, first)
       if (result.isJoining) await shell.refs.set(name, { ...request, settle: true }, shell.claimer)
       else await setPinRef(shell, name, request)
     } catch (error) {
@@ -149,7 +149,7 @@ export async function finishEarlierAttempt(
   return { isRecovered }
 }
 
-/** Drops the entries of a former member. If that fails, the next sweep does it. */
+/** Drops the entries of a former member. If that fails, the next review does it. */
 export async function leaveGroup({ shell, groups }: PinsState, group: string | undefined): Promise<void> {
   if (group === undefined) return
   await groups.reconcile(group).catch((error: unknown) => {
@@ -170,7 +170,7 @@ export async function isPossiblyStale({ refs }: PinUpdatesDeps, pin: RefRecordVi
 }
 
 /** Marks the first pin as having siblings, before one is created. That must not undo its removal. */
-async function markSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promise<void> {
+async function flagSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
   const metadata = { ...first.metadata, [MORE]: '1' }
   const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }

@@ -42,14 +42,14 @@ import {
   requestOf,
   setPinRef
 } from './pin-updates.ts'
-import { createStateSweeper, isAutomatic, joinGroup } from './state-pins.ts'
+import { createStateReview, isAutomatic, joinGroup } from './state-pins.ts'
 
 type PinsDeps = PinUpdatesDeps
 
 /** Interval between scans for finished uploads, ms. */
 const SCAN_MS = 20_000
-/** Backup states are swept less often, because that lists all pins. */
-const SCANS_PER_SWEEP = 30
+/** Backup states are reviewed less often, because that lists all pins. */
+const SCANS_PER_REVIEW = 30
 
 export interface Pins {
   /** The pins of one owner, by default the user's own, as far as the online nodes know. */
@@ -98,10 +98,10 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
     start() {
       const { uploadIdleMs, uploadIdleFullMs } = shell.core.config
       const everyMs = Math.min(SCAN_MS, uploadIdleMs, uploadIdleFullMs)
-      const sweepStates = createStateSweeper(state, ofSiblings, SCANS_PER_SWEEP * everyMs)
+      const reviewStates = createStateReview(state, ofSiblings, SCANS_PER_REVIEW * everyMs)
       timer = setInterval(() => {
-        background(shell, protectionOf(shell).sweep())
-        background(shell, sweepStates())
+        background(shell, protectionOf(shell).releaseFinished())
+        background(shell, reviewStates())
       }, everyMs)
       timer.unref()
     },
@@ -164,7 +164,7 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     return { pin: merged, digests, claims, isPut: true }
   })
   if ((await adopted) === undefined) await uploads.finish(pin.upload)
-  background(state.shell, uploads.sweep())
+  background(state.shell, uploads.releaseFinished())
   return done
 }
 

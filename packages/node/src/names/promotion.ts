@@ -27,7 +27,7 @@ import { type BucketGuardDeps, withDerivedMarks } from './bucket-guard.ts'
 
 type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'> & BucketGuardDeps
 
-/** Timeout for the mirror's sweep to finish, ms. A large index takes seconds. */
+/** Timeout for the mirror's release to finish, ms. A large index takes seconds. */
 const SETTLE_MS = 60_000
 const POLL_MS = 20
 /** Maximum later roots listed in the promoted ref's metadata. They fit a value of 512 bytes. */
@@ -89,7 +89,7 @@ async function isNew(shell: PromotionDeps, old: RefName, next: RefName): Promise
   })
 }
 
-/** Waits until no write or sweep is running. A fetch may go on, because the complete root stays. */
+/** Waits until no write or release is running. A fetch may go on, because the complete root stays. */
 async function untilSettled(mirror: Mirror): Promise<void> {
   const untilMs = monotonicMs() + SETTLE_MS
   while (mirror.phase === 'keeping' || mirror.phase === 'freeing') {

@@ -1,5 +1,5 @@
 /**
- * Backup states as members of claim groups. A new state joins its backup's group at once. A periodic sweep
+ * Backup states as members of claim groups. A new state joins its backup's group at once. A periodic review
  * converts the states that have claims of their own: those of older releases, and those saved without a
  * quorum. Each step is safe to interrupt: the group claims, then the pin joins, then its own claims end.
  */
@@ -140,8 +140,11 @@ async function endReplacedClaims({ refs, claims, claimer }: StatePinsDeps, name:
 /** Without a shared key, the other refs are those of strangers. */
 const listRefs = ({ refs, claimer }: StatePinsDeps) => refs.list(claimer.shared ? undefined : claimer.id)
 
-/** Returns a task that sweeps at most once per interval. Of the nodes that share a key, the first does it. */
-export function createStateSweeper(
+/**
+ * Returns a task that makes the review at most once per interval. Of the nodes that share a key, the first
+ * does it.
+ */
+export function createStateReview(
   state: PinsState,
   siblings: () => readonly PinsState[],
   intervalMs: number
@@ -153,7 +156,7 @@ export function createStateSweeper(
     if (shell.claimer.shared && otherNodes(shell).online.some((peer) => peer < shell.id)) return
     nextMs = Number.POSITIVE_INFINITY
     try {
-      await sweep(state)
+      await review(state)
       for (const sibling of siblings()) await removeUnusedGroups(sibling)
     } finally {
       nextMs = performance.now() + intervalMs
@@ -161,14 +164,17 @@ export function createStateSweeper(
   }
 }
 
-/** A lost machine no longer sweeps, and no removal of a state reaches a group that has no member left. */
+/**
+ * A lost machine no longer reviews its states, and no removal of a state reaches a group that has no member
+ * left.
+ */
 async function removeUnusedGroups(sibling: PinsState): Promise<void> {
   const refs = storedRefsOf(sibling.shell, [sibling.shell.claimer.id])
   const used = new Set(refs.map(groupOfPin))
   for (const { name } of refs) if (isClaimGroupName(name) && !used.has(name)) await leaveGroup(sibling, name)
 }
 
-async function sweep(state: PinsState): Promise<void> {
+async function review(state: PinsState): Promise<void> {
   const { shell } = state
   const all = shell.claimer.shared ? await listRefs(shell) : storedRefsOf(shell, [shell.claimer.id])
   const refs = all.filter(({ owner }) => owner === shell.claimer.id)

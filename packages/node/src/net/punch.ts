@@ -11,7 +11,7 @@ import { lpStream } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'
 import { createSemaphore } from '../base/semaphore.ts'
 import { isLoopback, readAddress } from '../channels/address.ts'
-import { isRelayed, markPunched } from '../channels/path-rank.ts'
+import { flagPunched, isRelayed } from '../channels/path-rank.ts'
 import { admitOutbound, onlyAdmitted } from './admission.ts'
 import { ADDRESS_BYTES_MAX, addressCodec, FAMILIES, type Mapping, observeMappings } from './observe.ts'
 import { bestConnection, connectionLost, createPeerCache, DIAL_MS, type LinkState } from './peers.ts'
@@ -218,7 +218,7 @@ function dialHoles(
     const dial = (): Promise<Connection> =>
       state
         .dialFromPort(target, { localPort, playsListener, onConnected, signal: attempt.signal })
-        .then(markPunched, (cause) =>
+        .then(flagPunched, (cause) =>
           --dialsLeft > 0 && !attempt.signal.aborted ? dial() : Promise.reject(cause)
         )
     signal.addEventListener('abort', giveUp)

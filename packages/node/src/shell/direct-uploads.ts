@@ -55,7 +55,7 @@ export interface DirectUploads {
   /** Takes over the claims of another upload, which no commit needs. */
   abandon(target: Pick<UploadTarget, 'id' | 'sequence'>, keys: readonly BlockKey[]): Promise<void>
   /** Ends the claims of abandoned uploads. @param now also of those that were abandoned just now */
-  sweep(options?: { now?: boolean }): Promise<void>
+  releaseAbandoned(options?: { now?: boolean }): Promise<void>
   /** The ids of the refs with uploads that are open, or whose claims have yet to end. */
   pending(): Promise<string[]>
   /** Whether one of those uploads has claimed for this ref, with at most this sequence. */

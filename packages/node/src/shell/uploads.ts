@@ -34,7 +34,7 @@ export interface Uploads {
   ): Promise<Outcome>
   /** Hands an upload's claims over to a pin. Returns their id, or undefined if there are none. */
   adopt(upload: string): Promise<string | undefined>
-  /** Finishes an upload, so that `sweep` ends its claims. */
+  /** Finishes an upload, so that `releaseFinished` ends its claims. */
   finish(upload: string): Promise<void>
   /** Closes an upload that does not fit the quota. Its claims stay for a retry, until it is idle. */
   refuse(upload: string): Promise<void>
@@ -43,9 +43,9 @@ export interface Uploads {
   /** Ends claims of refused uploads, on the blocks that they sent last. Returns false if none were left. */
   releaseRefused(blocks: number): Promise<boolean>
   /** Ends the claims of finished uploads. @throws TOO_FEW_REPLICAS while their holders are offline */
-  sweep(): Promise<void>
+  releaseFinished(): Promise<void>
   /** The claim ids of the uploads that are open, or whose claims have yet to end. */
-  unswept(): Promise<string[]>
+  unreleased(): Promise<string[]>
   /** Finishes uploads that have been idle for this long. Returns their ids. */
   abandon(idleMs: number, options?: { skipsTimeOff: boolean }): Promise<string[]>
   send(action: CoreAction & { type: 'send-blocks' }): void

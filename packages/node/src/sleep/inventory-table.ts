@@ -35,12 +35,12 @@ import {
 import { type CheckedTable, openCheckedTable } from '@cairn/store'
 import { readdirIfExists } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
-import { batchKey, HEAD_KEY, marksKey, slotKey } from './inventory-keys.ts'
+import { batchKey, checksumsKey, HEAD_KEY, slotKey } from './inventory-keys.ts'
 import { batchesOfOldTable } from './inventory-upgrade.ts'
 
 const VERSION = 2
-/** Slots whose marks share a row. */
-const MARKS_PER_ROW = 256
+/** Slots whose checksums share a row. */
+const CHECKSUMS_PER_ROW = 256
 /** Distinct sets of holders. Three of 64 nodes make 42,000, and stand-ins add some. */
 const CENSUS_ENTRIES_MAX = 1_000_000
 
@@ -62,8 +62,8 @@ export function addBlock(blocks: BlockSet, slot: number, id: BlockId): void {
 
 /** What this node records together with its own batches. */
 export interface OwnProgress {
-  /** The marks of the slots that it has listed, by slot. */
-  readonly marks: ReadonlyMap<number, number>
+  /** The checksums of the slots that it has listed, by slot. */
+  readonly checksums: ReadonlyMap<number, number>
   readonly logBytes: number
 }
 
@@ -71,8 +71,8 @@ export interface InventoryTable {
   sources(): ReadonlyMap<PeerId, Source>
   /** The size of this node's own stored batches. */
   ownLogBytes(): number
-  /** For each slot, its mark when this node last listed it. */
-  readonly marks: Readonly<Uint32Array>
+  /** For each slot, its checksum when this node last listed it. */
+  readonly checksums: Readonly<Uint32Array>
   /** Whether it was made from a table of version 1 just now. This node's own rows then name no claims. */
   readonly isUpgraded: boolean
   /** Returns false if the batch is not new, or its origin would be one too many. */
@@ -111,7 +111,7 @@ const EMPTY: Head = { nextSource: 1, ownLogBytes: 0, sources: new Map(), census:
 interface State {
   table: CheckedTable
   head: Head
-  readonly marks: Uint32Array
+  readonly checksums: Uint32Array
   readonly watchers: Set<BlockSet>
   readonly disputedSlots: Set<number>
   readonly unevenSlots: Set<number>
@@ -130,7 +130,7 @@ export async function openInventoryTable(
   const state: State = {
     table: openTable(),
     head: EMPTY,
-    marks: new Uint32Array(SLOTS),
+    checksums: new Uint32Array(SLOTS),
     watchers: new Set(),
     disputedSlots: new Set(),
     unevenSlots: new Set(),
@@ -144,7 +144,7 @@ export async function openInventoryTable(
     warn(`${directory} is damaged (${error.message}), and will be fetched again`)
     // Source numbers are not reused, because callers may still hold one.
     state.head = { ...EMPTY, nextSource: state.head.nextSource }
-    state.marks.fill(0)
+    state.checksums.fill(0)
     await state.table.close()
     await rm(directory, { recursive: true, force: true })
     state.table = openTable()
@@ -174,7 +174,7 @@ export async function openInventoryTable(
     isUpgraded,
     sources: () => state.head.sources,
     ownLogBytes: () => state.head.ownLogBytes,
-    marks: state.marks,
+    checksums: state.checksums,
     watchers: state.watchers,
     disputedSlots: state.disputedSlots,
     unevenSlots: state.unevenSlots,
@@ -198,8 +198,8 @@ export async function openInventoryTable(
 }
 
 async function load(state: State): Promise<void> {
-  const markKeys = Array.from({ length: SLOTS / MARKS_PER_ROW }, (_, row) => marksKey(row))
-  const [stored, ...markRows] = await state.table.read([HEAD_KEY, ...markKeys])
+  const checksumKeys = Array.from({ length: SLOTS / CHECKSUMS_PER_ROW }, (_, row) => checksumsKey(row))
+  const [stored, ...checksumRows] = await state.table.read([HEAD_KEY, ...checksumKeys])
   if (stored === undefined) return
   const { sources, census, ...counters } = decode(headCodec, stored)
   state.head = {
@@ -207,9 +207,9 @@ async function load(state: State): Promise<void> {
     sources: new Map(sources.map((source) => [source.origin, source])),
     census: new Map(census.map((entry) => [censusKeyOf(entry), entry]))
   }
-  for (const [row, bytes] of markRows.entries()) {
-    for (let i = 0; bytes !== undefined && i < MARKS_PER_ROW; i++)
-      state.marks[row * MARKS_PER_ROW + i] = bytes.readUInt32BE(4 * i)
+  for (const [row, bytes] of checksumRows.entries()) {
+    for (let i = 0; bytes !== undefined && i < CHECKSUMS_PER_ROW; i++)
+      state.checksums[row * CHECKSUMS_PER_ROW + i] = bytes.readUInt32BE(4 * i)
   }
 }
 
@@ -287,17 +287,17 @@ async function remove(state: State, origin: PeerId): Promise<void> {
 /** The state in memory changes only once the write has succeeded. */
 async function commit(state: State, next: Head, changes: Changes, own?: OwnProgress): Promise<void> {
   const head = { ...next, ownLogBytes: own?.logBytes ?? next.ownLogBytes }
-  const marks = own?.marks ?? new Map<number, number>()
-  for (const row of new Set([...marks.keys()].map((slot) => Math.floor(slot / MARKS_PER_ROW)))) {
-    const bytes = Buffer.alloc(4 * MARKS_PER_ROW)
-    for (let i = 0, slot = row * MARKS_PER_ROW; i < MARKS_PER_ROW; i++, slot++)
-      bytes.writeUInt32BE(marks.get(slot) ?? (state.marks[slot] as number), 4 * i)
-    changes.set(marksKey(row), bytes)
+  const checksums = own?.checksums ?? new Map<number, number>()
+  for (const row of new Set([...checksums.keys()].map((slot) => Math.floor(slot / CHECKSUMS_PER_ROW)))) {
+    const bytes = Buffer.alloc(4 * CHECKSUMS_PER_ROW)
+    for (let i = 0, slot = row * CHECKSUMS_PER_ROW; i < CHECKSUMS_PER_ROW; i++, slot++)
+      bytes.writeUInt32BE(checksums.get(slot) ?? (state.checksums[slot] as number), 4 * i)
+    changes.set(checksumsKey(row), bytes)
   }
   const listed = { ...head, sources: [...head.sources.values()], census: [...head.census.values()] }
   await state.table.write(changes.set(HEAD_KEY, Buffer.from(encode(headCodec, listed))))
   state.head = head
-  for (const [slot, mark] of marks) state.marks[slot] = mark
+  for (const [slot, checksum] of checksums) state.checksums[slot] = checksum
 }
 
 async function censusWithout(state: State, blocks: BlockSet): Promise<Census> {

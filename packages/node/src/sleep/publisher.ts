@@ -21,7 +21,7 @@ import {
   type SlotRows,
   type Source,
   signBatch,
-  slotMarkOf,
+  slotChecksumOf,
   slotOf
 } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
@@ -42,9 +42,9 @@ const COMPACTED_BATCHES_MAX = 1_024
 export interface Publisher {
   /** Publishes what has changed. Resolves with whether there are new batches. */
   publish(): Promise<boolean>
-  markChanged(slots: Iterable<number>): void
+  flagChanged(slots: Iterable<number>): void
   /** Has the rows name the tombstones of these blocks, which the store may no longer list. */
-  markCollected(keys: readonly BlockKey[]): void
+  flagCollected(keys: readonly BlockKey[]): void
   /** Lets the next publication begin a generation above this one. */
   renew(generation?: number): void
 }
@@ -87,10 +87,10 @@ export function createPublisher(
   })
   return {
     publish: () => publish(''),
-    markChanged(slots) {
+    flagChanged(slots) {
       for (const slot of slots) state.changed.add(slot)
     },
-    markCollected(keys) {
+    flagCollected(keys) {
       for (const key of keys) {
         const slot = slotOf(key)
         state.collected.set(slot, (state.collected.get(slot) ?? new Set<BlockKey>()).add(key))
@@ -110,7 +110,7 @@ async function publishChanges(state: State): Promise<void> {
   if (!state.hasCompared) await shell.summariesDelivered()
   await shell.eventsProcessed()
   if (state.renewAbove !== undefined || ownSource(state) === undefined) await beginGeneration(state)
-  if (!state.hasCompared) markStaleSlots(state)
+  if (!state.hasCompared) flagStaleSlots(state)
   const slots = [...new Set([...changed, ...table.unevenSlots])].sort((a, b) => a - b)
   changed.clear()
   table.unevenSlots.clear()
@@ -129,29 +129,32 @@ async function beginGeneration(state: State): Promise<void> {
   const highest = Math.max(renewAbove, ownSource(state)?.generation ?? 0)
   // The time keeps generations ascending if the table is lost.
   const generation = Math.max(highest + 1, Math.floor(Date.now() / 1_000))
-  const marks = new Map<number, number>()
-  for (const [slot, mark] of table.marks.entries()) if (mark !== 0) marks.set(slot, 0)
+  const checksums = new Map<number, number>()
+  for (const [slot, checksum] of table.checksums.entries()) if (checksum !== 0) checksums.set(slot, 0)
   const first = { generation, sequence: 1, firstSequence: 1, isComplete: false, rows: [] }
-  await append(state, first, { marks, logBytes: 0 })
+  await append(state, first, { checksums, logBytes: 0 })
   if (state.renewAbove === renewAbove) state.renewAbove = undefined
   state.hasCompared = false
 }
 
-function markStaleSlots(state: State): void {
+function flagStaleSlots(state: State): void {
   const { shell, table, changed } = state
   for (let slot = 0; slot < SLOTS; slot++)
-    if (slotMarkOf(shell.core.reconciler, slot) !== table.marks[slot]) changed.add(slot)
+    if (slotChecksumOf(shell.core.reconciler, slot) !== table.checksums[slot]) changed.add(slot)
   state.hasCompared = true
 }
 
 async function append(
   { shell, table, announce }: State,
   content: Omit<Batch, 'origin' | 'announcement'>,
-  { marks = new Map(), logBytes = table.ownLogBytes() }: { marks?: Map<number, number>; logBytes?: number }
+  {
+    checksums = new Map(),
+    logBytes = table.ownLogBytes()
+  }: { checksums?: Map<number, number>; logBytes?: number }
 ): Promise<void> {
   const batch = { ...content, origin: shell.id, announcement: announce() }
   const signed = signBatch(batch, shell.network.id, shell.crypto)
-  await table.apply(batch, signed, { marks, logBytes: logBytes + signed.length })
+  await table.apply(batch, signed, { checksums, logBytes: logBytes + signed.length })
 }
 
 /** The fields of the batch that follows the latest. */
@@ -161,20 +164,20 @@ function nextOf({ generation, sequence, firstSequence, isComplete }: Source) {
 
 async function publishSlots(state: State, slots: readonly number[]): Promise<void> {
   const { table } = state
-  let pending = { rows: [] as Row[], marks: new Map<number, number>(), bytes: 0 }
+  let pending = { rows: [] as Row[], checksums: new Map<number, number>(), bytes: 0 }
   const flush = async (isLast: boolean): Promise<void> => {
     const own = ownSource(state)
     if (own === undefined) return // the table was damaged, and the next publication begins again
-    const { rows, marks } = pending
-    pending = { rows: [], marks: new Map(), bytes: 0 }
+    const { rows, checksums } = pending
+    pending = { rows: [], checksums: new Map(), bytes: 0 }
     const isComplete = own.isComplete || isLast
     if (rows.length > 0 || isComplete !== own.isComplete || !isAnnounced(state, own))
-      await append(state, { ...nextOf(own), isComplete, rows }, { marks })
-    else if (marks.size > 0) await table.saveProgress({ marks, logBytes: table.ownLogBytes() })
+      await append(state, { ...nextOf(own), isComplete, rows }, { checksums })
+    else if (checksums.size > 0) await table.saveProgress({ checksums, logBytes: table.ownLogBytes() })
   }
   for (let at = 0; at < slots.length; at += LISTED_SLOTS) {
-    for (const { slot, mark, row } of await listSlots(state, slots.slice(at, at + LISTED_SLOTS))) {
-      if (mark !== table.marks[slot]) pending.marks.set(slot, mark)
+    for (const { slot, checksum, row } of await listSlots(state, slots.slice(at, at + LISTED_SLOTS))) {
+      if (checksum !== table.checksums[slot]) pending.checksums.set(slot, checksum)
       if (row === undefined) continue
       pending.rows.push(row)
       pending.bytes += encode(rowCodec, row).length
@@ -188,10 +191,10 @@ function isAnnounced({ announce }: State, { announcement }: Source): boolean {
   return Buffer.compare(encode(announcementCodec, announce()), encode(announcementCodec, announcement)) === 0
 }
 
-/** A mark is taken before its slot is listed, so it is never newer than the row. */
+/** A checksum is taken before its slot is listed, so it is never newer than the row. */
 async function listSlots(state: State, slots: readonly number[]) {
   const { shell, table } = state
-  const marks = slots.map((slot) => slotMarkOf(shell.core.reconciler, slot))
+  const checksums = slots.map((slot) => slotChecksumOf(shell.core.reconciler, slot))
   const keys = slots.flatMap((slot) => [...(state.collected.get(slot) ?? [])])
   for (const slot of slots) state.collected.delete(slot)
   const known = keys.length === 0 ? [] : await shell.store.knownHeads(keys)
@@ -207,7 +210,11 @@ async function listSlots(state: State, slots: readonly number[]) {
   const source = ownSource(state)?.number ?? 0
   return slots.map((slot, i) => {
     const listed = { slot, heads: lists.get(slot) ?? [], collected: collected.get(slot) ?? [], owners }
-    return { slot, mark: marks[i] as number, row: changedRow(listed, published[i] as SlotRows, source) }
+    return {
+      slot,
+      checksum: checksums[i] as number,
+      row: changedRow(listed, published[i] as SlotRows, source)
+    }
   })
 }
 

@@ -35,7 +35,7 @@ export function createSleep(shell: SleepComponents, files: SleepFiles): Sleep {
     deliverDeferred: createDelivery(shell, table, deferred),
     missedTombstones: createMissedTombstones(shell, table),
     shortages: createShortageRepair(shell, table, (keys) =>
-      ifActive(() => state.publisher.markCollected(keys))
+      ifActive(() => state.publisher.flagCollected(keys))
     ),
     exchange: undefined,
     unsynced: new Map(),
@@ -82,8 +82,8 @@ export function createSleep(shell: SleepComponents, files: SleepFiles): Sleep {
       else onOffline(state, id)
       tick(state)
     },
-    onSummaries: (slots) => ifActive(() => state.publisher.markChanged(slots)),
-    onCollected: (keys) => ifActive(() => state.publisher.markCollected(keys)),
+    onSummaries: (slots) => ifActive(() => state.publisher.flagChanged(slots)),
+    onCollected: (keys) => ifActive(() => state.publisher.flagCollected(keys)),
     review: () => ifActive(() => tick(state)),
     renew() {
       state.publisher.renew()

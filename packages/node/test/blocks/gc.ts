@@ -13,7 +13,7 @@ import { scoped } from '../support/scope.ts'
 
 const BLOCKS = 12
 /** What a slow holder was stood in for with goes soon too, or the copies could not be counted. */
-const release = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
+const release = { trimAfterMs: 1_000, trimIntervalMs: 200, trimRetryMs: 1_000 }
 const config = { collectGraceMs: 1_000, collectIntervalMs: 200, ...release }
 
 const collect = suite('collecting')

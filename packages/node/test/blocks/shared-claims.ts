@@ -18,7 +18,7 @@ const shared = suite('widely shared blocks')
 shared(
   'a surplus replica with other claims than the holder is handed off, and no claim is lost',
   scoped(async (use) => {
-    const config = { releaseAfterMs: 500, releaseIntervalMs: 200 }
+    const config = { trimAfterMs: 500, trimIntervalMs: 200 }
     const net = use(await openNodes(3, { create: { open: false, replicas: 2 }, config }))
     const { path } = use(await temporary())
     const identity = await openIdentity(`${path}/key`)

@@ -6,7 +6,7 @@ import { blocksOf, copiesIn, eventually, onDisk, openNodes, uploadOn } from '../
 import { scoped } from '../support/scope.ts'
 
 const BLOCKS = 60
-const config = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
+const config = { trimAfterMs: 1_000, trimIntervalMs: 200, trimRetryMs: 1_000 }
 
 const release = suite('surplus replicas')
 

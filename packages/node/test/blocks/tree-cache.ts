@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openTreeCache, readsWithCache, uploadsWithCache } from '../../src/blocks/tree-cache.ts'
-import { sweepTreeCache } from '../../src/names/tree-cache-sweep.ts'
+import { evictFromTreeCache } from '../../src/names/tree-cache-eviction.ts'
 import type { Reads } from '../../src/shell/reads.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import type { Uploads } from '../../src/shell/uploads.ts'
@@ -58,7 +58,7 @@ function setUp(home: string, bytesMax: number) {
     isReadable,
     readable: (...blocks: Block[]) => Promise.all(blocks.map((block) => isReadable(block))),
     put: (...blocks: Block[]) => uploads.put('', blocks),
-    sweep: (...names: ReturnType<typeof retaining>[]) => sweepTreeCache(shell, cache, names)
+    pass: (...names: ReturnType<typeof retaining>[]) => evictFromTreeCache(shell, cache, names)
   }
 }
 
@@ -108,8 +108,8 @@ test('a cache that cannot be written fails no put, and works once it can', () =>
     assert.equal(await readable(block), [true])
   }))
 
-test('the fourth sweep evicts what no record retains, and leaves all below a retained root', () =>
-  withCache(async ({ cache, put, sweep, readable }) => {
+test('the fourth pass evicts what no record retains, and leaves all below a retained root', () =>
+  withCache(async ({ cache, put, pass, readable }) => {
     const encrypted = leaf(1)
     const inner = folder(encrypted)
     const [root, removed] = [folder(inner), folder(inner, leaf(2))]
@@ -117,21 +117,21 @@ test('the fourth sweep evicts what no record retains, and leaves all below a ret
     await put(inner, root)
     const { bytes } = await cache.table.totals()
     await put(removed)
-    for (let i = 0; i < 3; i++) await sweep(retaining('pin', root))
+    for (let i = 0; i < 3; i++) await pass(retaining('pin', root))
     assert.equal(await readable(removed), [true])
-    await sweep(retaining('pin', root))
+    await pass(retaining('pin', root))
     assert.equal(await readable(removed, root, inner, encrypted), [false, true, true, true])
     assert.is((await cache.table.totals()).bytes, bytes)
   }))
 
-test('a full cache accepts nothing until a sweep, which prefers the current states of names', () =>
-  withCache(async ({ cache, put, sweep, readable }) => {
+test('a full cache accepts nothing until a pass, which prefers the current states of names', () =>
+  withCache(async ({ cache, put, pass, readable }) => {
     const [large, small] = [leaf(1, 7_500), leaf(2, 2_500)]
     const [current, earlier, next] = [folder(large), folder(small), folder(large, small)]
     await cache.add([large, small, current, earlier])
     await put(next)
     assert.equal(await readable(next), [false])
-    await sweep(retaining('pin', earlier), retaining('name', current))
+    await pass(retaining('pin', earlier), retaining('name', current))
     await put(next)
     assert.equal(await readable(current, large, earlier, small, next), [true, true, false, false, true])
   }, 10_000))

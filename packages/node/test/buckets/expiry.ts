@@ -1,5 +1,5 @@
 // limit: 120 s
-/** The lifecycle sweep on a real node's buckets, with the time passed in. */
+/** The lifecycle pass on a real node's buckets, with the time passed in. */
 import { randomBytes } from 'node:crypto'
 import { type BucketSettings, type LifecycleRule, listVersions, type TreeEntry } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -7,11 +7,11 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { ObjectAttributes } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
-import { type LifecycleDeps, sweepBuckets } from '../../src/buckets/lifecycle.ts'
+import { applyLifecycleRules, type LifecycleDeps } from '../../src/buckets/lifecycle.ts'
 import { openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
 
-const expiry = suite('lifecycle sweep')
+const expiry = suite('lifecycle pass')
 const HOUR_MS = 3_600_000
 const DAY_MS = 24 * HOUR_MS
 const YEAR_MS = 365 * DAY_MS
@@ -33,7 +33,7 @@ async function bucketOn(node: CairnNode, settings: BucketSettings, encrypt = fal
     await buckets.change('b', [{ key, object, ...(bytes && { bytes }) }])
   }
   /** Returns the number of deletes. @param clocksMs the earliest and the latest reading */
-  const sweep = async (clocksMs: number[], more: Partial<LifecycleDeps> = {}, bucketMsMax?: number) => {
+  const pass = async (clocksMs: number[], more: Partial<LifecycleDeps> = {}, bucketMsMax?: number) => {
     const [earliestMs = 0, latestMs = earliestMs] = clocksMs.map((ms) => startMs + ms)
     const lines: string[] = []
     const deps: LifecycleDeps = {
@@ -45,13 +45,13 @@ async function bucketOn(node: CairnNode, settings: BucketSettings, encrypt = fal
       log: (_, text) => void lines.push(text),
       ...more
     }
-    await sweepBuckets(deps, bucketMsMax)
+    await applyLifecycleRules(deps, bucketMsMax)
     assert.match(lines.join(), /^(lifecycle rules expired \d+ [\w ]+: ".*)?$/)
     return Number(/\d+/.exec(lines.join()) ?? 0)
   }
-  /** A sweep judges at the time of the one before. */
+  /** A pass judges at the time of the one before. */
   const judge = async (atMs: number, more: Partial<LifecycleDeps> = {}) =>
-    (await sweep([atMs], more)) + (await sweep([atMs + HOUR_MS], more))
+    (await pass([atMs], more)) + (await pass([atMs + HOUR_MS], more))
   /** Each version as its key and size, or `x` for a delete marker. */
   const versions = async (): Promise<string> => {
     const all: string[] = []
@@ -59,7 +59,7 @@ async function bucketOn(node: CairnNode, settings: BucketSettings, encrypt = fal
       all.push(`${key}:${deleteMarker ? 'x' : size}`)
     return all.join(' ')
   }
-  return { put, sweep, judge, versions }
+  return { put, pass, judge, versions }
 }
 
 const rules = (...all: Partial<LifecycleRule>[]): BucketSettings => ({
@@ -124,15 +124,15 @@ expiry(
 )
 
 expiry(
-  'neither a fast clock at a sweep nor a slow one at a write expires anything early',
+  'neither a fast clock at a pass nor a slow one at a write expires anything early',
   withNode(async (node) => {
-    const { put, sweep, judge, versions } = await bucketOn(node, rules({ expireDays: 3 }))
+    const { put, pass, judge, versions } = await bucketOn(node, rules({ expireDays: 3 }))
     await put('a', 0)
     const alone = { hasTrustedPeers: () => false }
-    for (const hours of [1, 2, 3]) await sweep([hours * HOUR_MS, YEAR_MS]) // one of two nodes
-    for (const hours of [4, 5, 6]) await sweep([YEAR_MS + hours * HOUR_MS], alone)
+    for (const hours of [1, 2, 3]) await pass([hours * HOUR_MS, YEAR_MS]) // one of two nodes
+    for (const hours of [4, 5, 6]) await pass([YEAR_MS + hours * HOUR_MS], alone)
     await judge(2 * DAY_MS)
-    await sweep([-YEAR_MS, 2 * DAY_MS + 2 * HOUR_MS])
+    await pass([-YEAR_MS, 2 * DAY_MS + 2 * HOUR_MS])
     await put('b', -YEAR_MS)
     assert.is(await versions(), 'a:1 b:1')
     await judge(4 * DAY_MS)
@@ -144,9 +144,9 @@ expiry(
 )
 
 expiry(
-  'of two simultaneous sweeps one runs, and the next continues where it ran out of time',
+  'of two simultaneous passes one runs, and the next continues where it ran out of time',
   withNode(async (node) => {
-    const { sweep, put } = await bucketOn(node, rules({ tags: { tmp: '' }, expireDays: 1 }))
+    const { pass, put } = await bucketOn(node, rules({ tags: { tmp: '' }, expireDays: 1 }))
     assert.is(await node.buckets.isKnownPlain?.('b'), false, 'the ref has the mark')
     for (const key of ['a', 'z']) await put(key, 0, { tags: { tmp: '' } })
     const { tags: _, ...object } = (await node.buckets.get('b', 'a'))!
@@ -154,23 +154,23 @@ expiry(
       'b',
       Array.from({ length: 1_200 }, (_, i) => ({ key: `m${i}`, object }))
     )
-    await sweep([3 * DAY_MS])
+    await pass([3 * DAY_MS])
     const deleted: string[] = []
     const change: LifecycleDeps['buckets']['change'] = (name, changes) => {
       deleted.push(...changes.flatMap(({ key, object }) => (object === undefined ? key : [])))
       return node.buckets.change(name, changes)
     }
-    const sweepOnePage = (atMs: number) => sweep([atMs], { buckets: { ...node.buckets, change } }, 0)
-    await Promise.all([sweepOnePage(4 * DAY_MS), sweepOnePage(4 * DAY_MS)])
-    await sweepOnePage(4 * DAY_MS + 60_000)
+    const passOnePage = (atMs: number) => pass([atMs], { buckets: { ...node.buckets, change } }, 0)
+    await Promise.all([passOnePage(4 * DAY_MS), passOnePage(4 * DAY_MS)])
+    await passOnePage(4 * DAY_MS + 60_000)
     assert.equal(deleted, ['a'])
-    await sweepOnePage(4 * DAY_MS + HOUR_MS)
+    await passOnePage(4 * DAY_MS + HOUR_MS)
     assert.equal(deleted, ['a', 'z'])
   })
 )
 
 expiry(
-  'a sweep lists no keys while none is due, and only those near one that is',
+  'a pass lists no keys while none is due, and only those near one that is',
   withNode(async (node) => {
     const { judge, put } = await bucketOn(node, rules({ tags: { tmp: '' }, expireDays: 3 }))
     await put('z', 0, { tags: { tmp: '' } })
@@ -218,7 +218,7 @@ expiry(
 )
 
 expiry(
-  'before the first sweep, no writer dates an object before the rules',
+  'before the first pass, no writer dates an object before the rules',
   withNode(async (node) => {
     const beforeMs = Date.now()
     const { put } = await bucketOn(node, rules({ expireDays: 3 }), true)
@@ -237,17 +237,17 @@ expiry(
 )
 
 expiry(
-  'a sweep reports the keys that it deleted, also if it fails afterwards',
+  'a pass reports the keys that it deleted, also if it fails afterwards',
   withNode(async (node) => {
-    const { put, sweep } = await bucketOn(node, rules({ expireDays: 1 }))
+    const { put, pass } = await bucketOn(node, rules({ expireDays: 1 }))
     for (const key of ['a', 'b']) await put(key, 0)
-    await sweep([3 * DAY_MS])
+    await pass([3 * DAY_MS])
     const lines: string[] = []
     const change: LifecycleDeps['buckets']['change'] = async (name, changes) => {
       if (changes[0]?.key === 'b') throw new CairnError('TOO_FEW_REPLICAS', 'no quorum')
       return await node.buckets.change(name, changes)
     }
-    await sweep([4 * DAY_MS], {
+    await pass([4 * DAY_MS], {
       buckets: { ...node.buckets, change },
       log: (_, text) => void lines.push(text)
     })

@@ -5,8 +5,8 @@ import { type AgreedTime, agreeOnTime, CairnError, lastEdit, TRASH_LIFETIME_MS }
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { CairnNode } from '../../src/api/node.ts'
+import { expireTrash } from '../../src/buckets/trash-expiry.ts'
 import type { StoredTrashEntry } from '../../src/buckets/trash-refs.ts'
-import { sweepTrash } from '../../src/buckets/trash-sweep.ts'
 import { assertConsistent } from '../support/fsck.ts'
 import { openNodes } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
@@ -55,13 +55,13 @@ trash(
   })
 )
 
-trash('an entry that cannot be purged is reported, and the sweep goes on', async () => {
+trash('an entry that cannot be purged is reported, and the pass goes on', async () => {
   const nowMs = 1_000 * DAY_MS
   const times = { createdMs: nowMs - TRASH_LIFETIME_MS - DAY_MS, lifetimeMs: TRASH_LIFETIME_MS }
   const entryOf = (id: string) =>
     ({ id, name: 'b', objects: 1, bytes: 1, ...times, expiresMs: nowMs - DAY_MS }) as TrashEntry
   const lines: string[] = []
-  await sweepTrash({
+  await expireTrash({
     entries: {
       list: async () => [entryOf('first'), entryOf('second')],
       async replace({ id }) {
@@ -84,10 +84,10 @@ trash('only a majority of clocks expires an entry, and a lone node distrusts a j
   const nowMs = 1_000 * DAY_MS
   const times = { createdMs: nowMs, lifetimeMs: TRASH_LIFETIME_MS, expiresMs: nowMs + TRASH_LIFETIME_MS }
   let entry: StoredTrashEntry = { id: 'a', name: 'b', objects: 2, bytes: 3, ...times } as TrashEntry
-  const sweep = async (...days: number[]): Promise<string> => {
+  const pass = async (...days: number[]): Promise<string> => {
     const events: string[] = []
     const clocksMs = days.map((day) => nowMs + day * DAY_MS)
-    await sweepTrash({
+    await expireTrash({
       entries: {
         list: async () => [entry],
         replace: async (_, next) =>
@@ -100,14 +100,14 @@ trash('only a majority of clocks expires an entry, and a lone node distrusts a j
     })
     return events.join(': ')
   }
-  for (const days of [[6.9], [400, 1], [400, 1, 1]]) assert.is(await sweep(...days), '')
+  for (const days of [[6.9], [400, 1], [400, 1, 1]]) assert.is(await pass(...days), '')
   for (const days of [[7.1], [-400, 30, 30]])
-    assert.is(await sweep(...days), 'purge: trash entry a of b (2 files, 3 B) has expired and was purged')
-  assert.match(await sweep(400), /^day 407: .* starts its lifetime again/)
-  assert.match(await sweep(-400), /^day -393: /)
-  assert.match(await sweep(20_000, 20_000, 20_000), /^day 20007: /, 'it was dated before the clocks were set')
+    assert.is(await pass(...days), 'purge: trash entry a of b (2 files, 3 B) has expired and was purged')
+  assert.match(await pass(400), /^day 407: .* starts its lifetime again/)
+  assert.match(await pass(-400), /^day -393: /)
+  assert.match(await pass(20_000, 20_000, 20_000), /^day 20007: /, 'it was dated before the clocks were set')
   entry = { ...entry, unconfirmed: true }
-  assert.match(await sweep(30, 30, 30), /^day 37: /, 'it was dated by one clock, which may have been slow')
+  assert.match(await pass(30, 30, 30), /^day 37: /, 'it was dated by one clock, which may have been slow')
 })
 
 trash.run()

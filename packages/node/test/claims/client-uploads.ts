@@ -115,7 +115,10 @@ test(
 
     await net.at(0).stop()
     await net.restart(0, { config: { uploadIdleMs: 200 } })
-    await eventually(async () => (await uploadJournalsOf(net.at(0))).length === 0, 'the journals are swept')
+    await eventually(
+      async () => (await uploadJournalsOf(net.at(0))).length === 0,
+      'the journals are released'
+    )
     const isFreed = async () =>
       (await net.at(0).gc({ now: true })) && !(await storedAmong(net.at(0), unneeded))
     await eventually(isFreed, 'the unneeded blocks are freed')
@@ -164,7 +167,7 @@ test(
       await again.put(blocks, { replicas })
       await setName(node, `${before}`, root, { replicas })
       await again.end()
-      await shellOf(node).uploads.sweep()
+      await shellOf(node).uploads.releaseFinished()
       const [head] = await shellOf(node).store.heads([keyOf(root)])
       assert.is(replicasOf(head?.claims ?? []), replicas)
     }

@@ -20,7 +20,7 @@ import {
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
-const release = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
+const release = { trimAfterMs: 1_000, trimIntervalMs: 200, trimRetryMs: 1_000 }
 const config = { collectGraceMs: 500, collectIntervalMs: 200, ...release }
 
 const retains = suite('retention of names')

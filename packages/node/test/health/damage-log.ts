@@ -15,7 +15,7 @@ const FLIPS = 1_000
 /** Without a pause the readers would take the CPU from the repair that they wait for. */
 const READ_PAUSE_MS = 100
 /** What a slow holder was stood in for with goes soon. */
-const release = { releaseAfterMs: 1_000, releaseIntervalMs: 200, releaseRetryMs: 1_000 }
+const release = { trimAfterMs: 1_000, trimIntervalMs: 200, trimRetryMs: 1_000 }
 
 const damage = suite('damage')
 

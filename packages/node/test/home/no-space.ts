@@ -40,7 +40,7 @@ noSpace('founds a network and serves clients, and is neither full nor counted', 
 })
 
 noSpace('hands over the only copies of its blocks before it drops them', async () => {
-  const config = { releaseShortMs: 200, releaseIntervalMs: 100 }
+  const config = { trimShortMs: 200, trimIntervalMs: 100 }
   const network = await openNodes(2, { create: { replicas: 1 }, config })
   try {
     const files = Array.from({ length: 20 }, () => randomBytes(10_000))

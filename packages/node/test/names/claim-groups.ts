@@ -12,7 +12,7 @@ import { recordOfView } from '../../src/claims/trees.ts'
 import { createClaimGroups } from '../../src/names/claim-groups.ts'
 import { pinLocations } from '../../src/names/pin-lookup.ts'
 import { createPins } from '../../src/names/pins.ts'
-import { createStateSweeper } from '../../src/names/state-pins.ts'
+import { createStateReview } from '../../src/names/state-pins.ts'
 import type { Shell } from '../../src/shell/shell.ts'
 import { quiet } from '../support/cost.ts'
 import { assertConsistent } from '../support/fsck.ts'
@@ -97,14 +97,14 @@ function failing(node: CairnNode, fails: (name: string) => boolean): Shell {
   }
 }
 
-function sweep(own: Shell, siblings: readonly Shell[] = []): Promise<void> {
+function review(own: Shell, siblings: readonly Shell[] = []): Promise<void> {
   const stateOf = (shell: Shell) => ({
     shell,
     locations: pinLocations(shell),
     groups: createClaimGroups(shell),
     serial: serialQueueByKey()
   })
-  return createStateSweeper(stateOf(own), () => siblings.map(stateOf), 0)()
+  return createStateReview(stateOf(own), () => siblings.map(stateOf), 0)()
 }
 
 test(
@@ -153,10 +153,10 @@ test(
     await createPins(failing(node, isClaimGroupName)).pinStored(root, { name: labelOf(2) })
     await node.client.refs.rm('b')
     const before = JSON.stringify(await node.pins())
-    // Each sweep gets one step further with the first state that is left.
+    // Each review gets one step further with the first state that is left.
     for (const steps of [1, 2, 2, 3, 1, 2, 2, 3]) {
       let left = steps
-      await sweep(failing(node, () => left-- <= 0))
+      await review(failing(node, () => left-- <= 0))
       await mustClaim(net, [1, 2])
       assert.is(JSON.stringify(await node.pins()), before)
     }
@@ -193,7 +193,7 @@ test(
     const pins = createPins(failing(node, (ref) => !isClaimGroupName(ref)))
     assert.is(await codeOf(pins.pinStored(await store(node, 5), { name: labelOf(5) })), 'TOO_FEW_REPLICAS')
     await node.client.refs.rm('b')
-    await sweep(shell)
+    await review(shell)
     await quiet(net.nodes)
     assert.is(await claimsOn(net, 'day 5'), 1, 'its pin may still come')
     const config = { ...shell.core.config, uploadIdleMs: 0 }
@@ -204,7 +204,7 @@ test(
 )
 
 test(
-  "the sweep removes a sibling's group that has no member left, although its index is lost",
+  "the review removes a sibling's group that has no member left, although its index is lost",
   withNodes(1, async (net) => {
     const node = net.at(0)
     const sibling = shellOf(node)
@@ -212,7 +212,7 @@ test(
     await createPins(failing(node, isClaimGroupName)).remove(root)
     await sibling.store.delete([keyOf((await refsOf(node)).groups[0]?.root as CID)])
 
-    await sweep({ ...sibling, claimer: { ...sibling.claimer, id: sibling.id, shared: false } }, [sibling])
+    await review({ ...sibling, claimer: { ...sibling.claimer, id: sibling.id, shared: false } }, [sibling])
     assert.equal((await refsOf(node)).groups, [])
   })
 )
@@ -238,7 +238,7 @@ test(
     const recovered = await setGroup({ root: earlier, recover: true })
     await node.unpin(earlier)
     await mustRefuse(recovered)
-    await sweep(shell)
+    await review(shell)
     await mustRetain(net, [1, 2])
 
     // The recovery of an earlier release marks the group, and does not rebuild it.

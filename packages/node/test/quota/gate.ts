@@ -80,7 +80,7 @@ test('a refused upload gives up only its last blocks, and the others when it is 
     assert.is(Math.floor((await used()) / 1e5), 55)
     assert.equal(await uploads.abandon(60_000), [])
     assert.equal(await uploads.abandon(0), [uploadOn(node).id])
-    await uploads.sweep()
+    await uploads.releaseFinished()
     assert.is(Math.floor((await used()) / 1e5), 15)
     assert.not(await uploads.hasRefused())
   }))

@@ -45,7 +45,7 @@ test('it keeps its claims, and gives way once no pin is found to rely on them', 
   withRefusedUpload(async (journal, network) => {
     assert.not(await journal.releaseRefused(1))
     network.pins = 'none'
-    await journal.sweep()
+    await journal.releaseFinished()
     assert.equal(network.ended, [])
     assert.ok(await journal.releaseRefused(1))
     assert.equal(network.ended, KEYS.slice(3))
@@ -61,10 +61,10 @@ test('it never gives up the claims of a pin', () =>
 test('once it is idle, its claims end after the pins have been checked', () =>
   withRefusedUpload(async (journal, network) => {
     assert.equal(await journal.abandon(0), [UPLOAD])
-    await journal.sweep()
+    await journal.releaseFinished()
     assert.equal(network.ended, [])
     network.pins = 'none'
-    await journal.sweep()
+    await journal.releaseFinished()
     assert.equal(network.ended, KEYS)
   }))
 

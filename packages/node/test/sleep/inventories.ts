@@ -110,7 +110,7 @@ test(
       for (let i = 0; i < 30; i++) {
         const key = keyOf(pick(random, 600))
         if (!stored.delete(key)) stored.add(key)
-        publisher.markChanged([slotOf(key)])
+        publisher.flagChanged([slotOf(key)])
       }
       await publisher.publish()
       for (let sequence = history.size + 1; sequence <= origin.sources().get(ORIGIN)!.sequence; sequence++)
@@ -139,7 +139,7 @@ test(
       await tableIn(use, join(path, 'server'))
     ]
     const before = publisherOf(origin, new Set([keyOf(1)]))
-    before.markChanged(SLOTS)
+    before.flagChanged(SLOTS)
     await before.publish()
     await passOn(origin, server)
     assert.is((await listedIn(server)).length, 1)
@@ -157,7 +157,7 @@ test(
     const { path } = use(await temporary())
     const origin = await tableIn(use, join(path, 'origin'))
     const publisher = publisherOf(origin, new Set([keyOf(1), keyOf(2)]))
-    publisher.markChanged(SLOTS)
+    publisher.flagChanged(SLOTS)
     await publisher.publish()
     const source = origin.sources().get(ORIGIN)!
     const headCodec = struct({ nextSource: varint, ownLogBytes: varint, sources: list(sourceCodec, 1) })

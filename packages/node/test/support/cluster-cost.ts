@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert'
 import { type Cost, costOf, excessCost, quiet } from './cost.ts'
 import { type Nodes, shellOf } from './nodes.ts'
 
-/** Work that depends on timing: rounds of anti-entropy, padded group commits, and a periodic sweep. */
+/** Work that depends on timing: rounds of anti-entropy, padded group commits, and a periodic scan. */
 const SLACK = {
   blocksRead: 30,
   indexRowsRead: 200,

@@ -85,7 +85,7 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
     return marks.status().runningMs === 0
   },
   async transfers({ uploads, drained, transport }) {
-    await uploads.sweep()
+    await uploads.releaseFinished()
     await drained()
     return uploads.held().puts === 0 && transport.flow().transfers === 0
   },
@@ -140,7 +140,7 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
       collectingSinceMs.delete(store)
       return true
     }
-    // As in `gc --now`: only a full sweep finds a block again that a download held at its first turn.
+    // As in `gc --now`: only a full scan finds a block again that a download held at its first turn.
     const sinceMs = collectingSinceMs.get(store) ?? performance.now()
     const isStuck = performance.now() > sinceMs + STUCK_MS
     collectingSinceMs.set(store, isStuck ? performance.now() : sinceMs)

@@ -47,7 +47,7 @@ function Report({ dag: { reason, blocks, bytes, holders } }: { dag: DagStatus })
           ))}
         </ul>
       </div>
-      <NetworkMap marks={new Map(holders.map((holder) => [holder.peer, shareOf(holder.blocks)]))} />
+      <NetworkMap labels={new Map(holders.map((holder) => [holder.peer, shareOf(holder.blocks)]))} />
     </>
   )
 }

@@ -35,18 +35,18 @@ import { Legend, MapLines } from './map-lines.tsx'
 /** With more nodes than this, each gets one line of text instead of two. */
 const SPACIOUS_MAX = 12
 
-/** What each marked node holds, by id. */
-type Marks = ReadonlyMap<string, string>
+/** What each labelled node holds, by id. */
+type Labels = ReadonlyMap<string, string>
 
-export function NetworkMap({ marks }: { marks?: Marks }) {
+export function NetworkMap({ labels }: { labels?: Labels }) {
   const [selected, select] = useState<string>()
   const origin = peers.value.find(({ id }) => id === selected) ?? peers.value.find(({ self }) => self)
-  return origin === undefined ? null : <MapFrom origin={origin} marks={marks} select={select} />
+  return origin === undefined ? null : <MapFrom origin={origin} labels={labels} select={select} />
 }
 
 interface MapProps {
   origin: Peer
-  marks: Marks | undefined
+  labels: Labels | undefined
   select(id: string): void
 }
 
@@ -103,19 +103,19 @@ function NodeBox({
   node,
   origin,
   traffic,
-  marks,
+  labels,
   select
 }: MapProps & { node: MapNode; traffic: Traffic | undefined }) {
   const { id, state, self } = node
   const isRelay = peers.value.some(({ relays }) => relays?.includes(id))
   const repair = traffic?.repairs.find((one) => one.id === id)
   const sources = peers.value.filter((peer) => repair?.sources.some((source) => source.peer === peer.id))
-  const mark = marks?.get(id)
+  const nodeLabel = labels?.get(id)
   return (
     <li>
       <button
         type="button"
-        class={`node ${node.asleep ? 'asleep' : state} ${mark === undefined ? '' : 'marked'}`}
+        class={`node ${node.asleep ? 'asleep' : state} ${nodeLabel === undefined ? '' : 'marked'}`}
         data-node={id}
         aria-pressed={id === origin.id}
         onClick={() => select(id)}
@@ -125,10 +125,10 @@ function NodeBox({
           <strong>{nameOf(node)}</strong>
           {self && <span class="badge">this node</span>}
           {isRelay && <span class="badge">relay</span>}
-          {mark !== undefined && (
+          {nodeLabel !== undefined && (
             <span class="badge holds">
               <Icon of={Check} />
-              {mark}
+              {nodeLabel}
             </span>
           )}
           {repair && (

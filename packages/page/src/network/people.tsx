@@ -15,7 +15,9 @@ interface Uptime {
   nodes: { id: string; hours: string }[]
 }
 
-/** The strips gain one mark an hour, so they are loaded this rarely, ms, and when a machine comes or goes. */
+/**
+ * The strips gain one symbol an hour, so they are loaded this rarely, ms, and when a machine comes or goes.
+ */
 const RELOAD_MS = 10 * 60_000
 
 const isOnline = ({ state }: Peer): boolean => state !== 'dead' && state !== 'left'

@@ -35,7 +35,7 @@ const lossOf = (seed: number) => LOSSES[(seed - 1) % LOSSES.length] as (typeof L
 function* backUp({ world, wait }: Stage, node: number, seed: number): Task<RefDisk> {
   yield* wait(4 * SETTLE_MS) // for the last checkpoint
   const snapshot = snapshotOf(world.cluster, node)
-  // The vote is on another name, because a node that is shown a vote that it has lost needs no mark.
+  // The vote is on another name, because a node that is shown a vote that it has lost needs no counter.
   if (lossOf(seed) === 'running copy') yield* createHistory(world, 'other').perform(node, { type: 'create' })
   else startNode(world, node)
   yield* wait(SETTLE_MS)

@@ -20,7 +20,7 @@ const NO_BLOCKS = {
   compareChangedMs: 20_000,
   compareIdleMs: 20_000,
   collectIntervalMs: 20_000,
-  releaseIntervalMs: 20_000
+  trimIntervalMs: 20_000
 }
 
 export interface BucketSetup {

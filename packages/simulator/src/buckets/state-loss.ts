@@ -40,7 +40,7 @@ export function damageState({ cluster, random }: BucketWorld, node: number, ids?
 }
 
 /**
- * Whether every other member has stored a mark that the snapshot lacks, so that any quorum detects its
+ * Whether every other member has stored a counter that the snapshot lacks, so that any quorum detects its
  * restore.
  */
 export function isDetectable({ cluster, members }: BucketWorld, node: number, snapshot: RefDisk): boolean {

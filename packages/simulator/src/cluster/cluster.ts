@@ -39,7 +39,6 @@ import { performExpiry, proofBy } from './lease-expiry.ts'
 import { createMirrorWorld, performMirror } from './mirrors.ts'
 import { checkPath, closeIfSevered, improvePath } from './paths.ts'
 import { createRefWorld, performRef, refsOf } from './refs.ts'
-import { performRelease, recordReleaseMessages, runIdOf } from './release.ts'
 import { addressOf, reach, reserve } from './routers.ts'
 import {
   type Cluster,
@@ -51,6 +50,7 @@ import {
   type Read,
   reportChanges
 } from './state.ts'
+import { performTrim, recordTrimMessages, runIdOf } from './trim.ts'
 
 /** Encodes and decodes messages as the real node does. */
 const wire: Wire<Message> = { encode: encodeMessage, decode: decodeMessage }
@@ -120,7 +120,7 @@ export function simulateCluster(options: ClusterOptions): Cluster {
     quarantined: () => undefined,
     delivered: recordRead,
     letGo: [],
-    releaseMessages: new Map(),
+    trimMessages: new Map(),
     faults: [],
     ways: options,
     deaths: [],
@@ -271,7 +271,7 @@ function perform(cluster: Cluster, node: number, action: CoreAction): void {
 }
 
 const ACTS: Acts = {
-  send: recordReleaseMessages,
+  send: recordTrimMessages,
   'persist-members': ({ refs }, node, { members }) => void refs.remembered.set(node, members),
   'send-blocks': (cluster, node, action) => sendBlocks(cluster, node, action),
   'fetch-blocks': fetchBlocks,
@@ -301,9 +301,9 @@ const ACTS: Acts = {
     later(cluster, node, SYNC_MS, () => {
       if (diskOf(cluster, node).blocks.get(key)?.corrupt === true) quarantine(cluster, node, key)
     }),
-  'list-copies': performRelease,
-  'verify-copies': performRelease,
-  trim: performRelease,
+  'list-copies': performTrim,
+  'verify-copies': performTrim,
+  trim: performTrim,
   'take-claims': performCollect,
   'look-up-claims': performCollect,
   'list-unclaimed': performCollect,

@@ -169,10 +169,10 @@ export function store(disk: SimulatedDisk, key: BlockKey, size: number, claims: 
   const slot = slotOf(key)
   const keys = disk.slots.get(slot) ?? new Set()
   disk.slots.set(slot, keys.add(key))
-  markChanged(disk, key)
+  flagChanged(disk, key)
 }
 
-export function markChanged({ changed, changedKeys }: SimulatedDisk, key: BlockKey): void {
+export function flagChanged({ changed, changedKeys }: SimulatedDisk, key: BlockKey): void {
   const slot = slotOf(key)
   changed.add(slot)
   changedKeys.set(slot, (changedKeys.get(slot) ?? new Set()).add(key))
@@ -184,7 +184,7 @@ export function addClaims(disk: SimulatedDisk, key: BlockKey, claims: readonly H
   if (block === undefined) return
   block.claims = mergeClaims(block.claims, claims)
   disk.version++
-  markChanged(disk, key)
+  flagChanged(disk, key)
 }
 
 export function hasCapacity({ blocks, written, limit }: SimulatedDisk): boolean {
@@ -196,7 +196,7 @@ export function erase(disk: SimulatedDisk, key: BlockKey): void {
   disk.blocks.delete(key)
   disk.rotten.delete(key)
   disk.slots.get(slotOf(key))?.delete(key)
-  markChanged(disk, key)
+  flagChanged(disk, key)
 }
 
 /** Implements `list-copies`: the replicas of these partitions. */

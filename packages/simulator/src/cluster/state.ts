@@ -113,10 +113,10 @@ export interface Cluster extends Simulation<Message, CoreEvent, CoreAction> {
   quarantined(node: number, key: BlockKey): void
   /** Called for each block that a node fetched from another. */
   delivered(node: number, key: BlockKey, isIntact: boolean): void
-  /** The released replicas, and the promises that allowed each release. */
+  /** The trimmed replicas, and the promises that allowed each trim. */
   readonly letGo: LetGo[]
-  /** The time of each node's last release request (`node key`) and last promise (`node asker key`). */
-  readonly releaseMessages: Map<string, number>
+  /** The time of each node's last trim request (`node key`) and last promise (`node asker key`). */
+  readonly trimMessages: Map<string, number>
   /** Persisted ref state and pending ref requests. */
   readonly refs: RefWorld
   /** Persisted mirror state, and the blocks of each root. */

@@ -12,7 +12,7 @@ import {
   sharedClaims,
   type TombstonedCopy
 } from '@cairn/core'
-import { markChanged, type SimulatedDisk } from './disk.ts'
+import { flagChanged, type SimulatedDisk } from './disk.ts'
 
 /** Records the creation time of these tombstones, keeping any earlier record. */
 export function stampTombstones(
@@ -63,6 +63,6 @@ export function forgetClaims(disk: SimulatedDisk, copies: readonly Copy[]): void
     if (block === undefined || dropped === undefined || !isUnchanged(dropped, claims)) continue
     block.claims = block.claims.filter((one) => isMirrorClaim(one) || !dropped.includes(one))
     disk.version++
-    markChanged(disk, key)
+    flagChanged(disk, key)
   }
 }

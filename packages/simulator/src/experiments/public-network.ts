@@ -79,7 +79,7 @@ export interface Metrics {
   copied: number
   /** Slots without any copy left. */
   lost: number
-  /** How often an honest member released the last honest copy. */
+  /** How often an honest member trimmed the last honest copy. */
   lastLetGo: number
   /** How often an honest member lost its seat. */
   unseated: number
@@ -276,7 +276,7 @@ function round(world: World, { attack, without, isBehindNat }: Setting): void {
   )
 }
 
-/** Holders fetch their slots, and former holders release theirs once N others have promised to keep them. */
+/** Holders fetch their slots, and former holders trim theirs once N others have promised to keep them. */
 function repair(world: World): void {
   const { slots, metrics } = world
   for (const [slot, copies] of slots) if (copies.size > 0) repairSlot(world, slot, copies)

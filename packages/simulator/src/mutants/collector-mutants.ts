@@ -4,7 +4,7 @@ import { collectorChaos, collectorCrashes } from '../experiments/collector.ts'
 export const COLLECTOR_EXPERIMENTS = { collectorChaos, collectorCrashes }
 
 const COUNTS = 'core/src/collector/reference-counts.ts'
-const SWEEP = 'core/src/collector/sweep.ts'
+const WALK = 'core/src/collector/tombstone-walk.ts'
 
 export const COLLECTOR_MUTANTS = [
   {
@@ -56,14 +56,14 @@ export const COLLECTOR_MUTANTS = [
     name: 'a released node is ended although a retained file has its bytes',
     seed: 3,
     experiment: 'collectorChaos',
-    file: SWEEP,
+    file: WALK,
     find: 'if (!retained.has(blockIdOf(node.key))) addToWindow',
     put: 'addToWindow'
   },
   {
     name: 'parents are ended before their children',
     experiment: 'collectorCrashes',
-    file: SWEEP,
+    file: WALK,
     find: '([a], [b]) => a - b',
     put: '([a], [b]) => b - a'
   },
@@ -71,7 +71,7 @@ export const COLLECTOR_MUTANTS = [
     name: 'the root of an unreadable tree is ended',
     seed: 4,
     experiment: 'collectorChaos',
-    file: SWEEP,
+    file: WALK,
     find: 'if (!failures.has(key)) state.window',
     put: 'state.window'
   },
@@ -86,7 +86,7 @@ export const COLLECTOR_MUTANTS = [
     name: 'tombstones that a full node refused count as written',
     seed: 4,
     experiment: 'collectorChaos',
-    file: SWEEP,
+    file: WALK,
     find: 'yield* state.blocks.tombstone(batch)',
     put: 'try { yield* state.blocks.tombstone(batch) } catch {}'
   }

@@ -157,7 +157,7 @@ export const LOG_MUTANTS = [
   {
     name: 'an idle log stays open although a member has lost its replica',
     experiment: 'wipedIdleMember',
-    file: 'core/src/buckets/log/sweep.ts',
+    file: 'core/src/buckets/log/maintenance.ts',
     find: 'if (hasRestarted)',
     put: 'if (false)'
   }

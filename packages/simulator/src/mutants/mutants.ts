@@ -153,7 +153,7 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'a replica is promised without verification',
     seed: 48,
     minutes: 60,
-    file: 'simulator/src/cluster/release.ts',
+    file: 'simulator/src/cluster/trim.ts',
     find: 'if (disk.blocks.get(key)?.corrupt === true) quarantine(cluster, node, key)',
     put: 'continue'
   },
@@ -256,15 +256,15 @@ export const MUTANTS: readonly Mutant[] = [
     put: "reason: countOf(block, 'held') * 2 >= block.wanted ? undefined"
   },
   {
-    name: 'a replica is released on N - 1 promises',
-    file: 'core/src/gc/release.ts',
+    name: 'a replica is trimmed on N - 1 promises',
+    file: 'core/src/gc/trim.ts',
     find: 'if (own.promised.size < own.needed || !isGuarded) continue',
     put: 'if (own.promised.size < own.needed - 1 || !isGuarded) continue'
   },
   {
     name: 'a holder promises a block that it lacks',
     seed: 13,
-    file: 'core/src/gc/release.ts',
+    file: 'core/src/gc/trim.ts',
     find: 'if (own === undefined) unpromised.absent.push(copy)',
     put: 'if (own === undefined) keys.push(copy.key)'
   },
@@ -342,7 +342,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'a returning owner still counts as offline',
     file: 'core/src/seats/lease-expiry.ts',
-    find: '  markOwnerOnline(leases, id)',
+    find: '  recordOwnerOnline(leases, id)',
     put: '',
     experiment: 'leases'
   },

@@ -54,11 +54,11 @@ export const RECOVERY_MUTANTS = [
     put: '.length >= group.length - majorityOf(group)'
   },
   {
-    name: 'a running node announces no new marks',
+    name: 'a running node announces no new counters',
     experiment: 'restoredVoter',
     seed: 2,
     file: 'core/src/refs/rollback-check.ts',
-    find: 'if (voter.witnesses.size > 0) advanceMark(voter)',
+    find: 'if (voter.witnesses.size > 0) advanceCounter(voter)',
     put: ''
   },
   {

@@ -20,7 +20,7 @@ export interface Chaos extends World {
 
 export function startChaos(seed: number): Chaos {
   const generated = drawScenario({ seed, nodes: 5 + (seed % 4), minutes: 0 })
-  const config = { ...generated.config, replicas: REPLICAS, releaseAfterMs: 2_000 }
+  const config = { ...generated.config, replicas: REPLICAS, trimAfterMs: 2_000 }
   const world = createWorld({ ...generated, replicas: REPLICAS, skewed: [], config })
   return {
     ...world,
@@ -64,7 +64,7 @@ export function signersOf(chaos: Chaos, record: Put, key: BlockKey): { all: Peer
   return { all, intact: all.filter((id) => expected.includes(nodeOf(id))) }
 }
 
-/** Whether a node released its replica of a block. */
+/** Whether a node trimmed its replica of a block. */
 export function hasLetGo(chaos: Chaos, node: number, key: BlockKey): boolean {
   return letGoOf(chaos, key).some((one) => one.node === node)
 }

@@ -78,12 +78,12 @@ export interface ChurnResult {
 export function playChurn(
   steps: readonly Step[],
   { seed, nodes, days, speed }: ChurnOptions,
-  { releaseAfterMs, repairDelayMs }: Pick<Config, 'releaseAfterMs' | 'repairDelayMs'>
+  { trimAfterMs, repairDelayMs }: Pick<Config, 'trimAfterMs' | 'repairDelayMs'>
 ): ChurnResult {
   const minutes = days === undefined ? undefined : (days * 1_440) / speed
   const generated = traceScenario(steps, { seed, replicas: REPLICAS, nodes, minutes })
   const times = { repairDelayMs: repairDelayMs / speed, forgetMs: DEFAULTS.forgetMs / speed }
-  const config = { ...generated.config, ...times, releaseAfterMs: releaseAfterMs / speed }
+  const config = { ...generated.config, ...times, trimAfterMs: trimAfterMs / speed }
   let [blocks, known]: [number, Foreseen] = [0, { oracle: 0, keeping: 0 }]
   const outcome = play({ ...generated, config }, (world) => {
     known = idealRepairs(world)

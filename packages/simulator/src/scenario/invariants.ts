@@ -4,8 +4,8 @@
  */
 import { type BlockKey, type Core, comparedClaims, DEFAULTS } from '@cairn/core'
 import { copiesOf, read } from '../cluster/cluster.ts'
-import { wentSince } from '../cluster/release.ts'
 import { diskOf, type LetGo } from '../cluster/state.ts'
+import { wentSince } from '../cluster/trim.ts'
 import { feed, nodeOf, peerOf, runTo, runUntil } from '../engine/simulation.ts'
 import { pendingOf } from './pending.ts'
 import type { Scenario } from './scenario.ts'
@@ -88,15 +88,15 @@ export function alwaysHolds(world: World): void {
 
 /** Whether any disk or client result changed since the last check. If not, the invariants still hold. */
 function isChanged({ cluster, puts, lastCheck }: World): boolean {
-  let releases = cluster.letGo.length
-  for (const { record } of puts) releases += record.settlements + record.overs
-  let isSame = releases === lastCheck.releases
+  let trims = cluster.letGo.length
+  for (const { record } of puts) trims += record.settlements + record.overs
+  let isSame = trims === lastCheck.trims
   for (const [node, disk] of cluster.disks.entries()) {
     isSame &&= lastCheck.disks[node] === disk && lastCheck.versions[node] === disk.version
     lastCheck.disks[node] = disk
     lastCheck.versions[node] = disk.version
   }
-  lastCheck.releases = releases
+  lastCheck.trims = trims
   return !isSame
 }
 
@@ -110,7 +110,7 @@ function checkExpectedHolders(world: World, record: World['puts'][0]['record'], 
   }
 }
 
-/** Checks the replicas released since the last check. */
+/** Checks the replicas trimmed since the last check. */
 function checkPromises(world: World): void {
   const { cluster, letGo } = world
   for (; letGo.checked < cluster.letGo.length; letGo.checked++) {
@@ -119,25 +119,25 @@ function checkPromises(world: World): void {
   }
 }
 
-/** Violations among all releases so far. */
+/** Violations among all trims so far. */
 export function brokenPromises(world: World): string[] {
-  return world.cluster.letGo.flatMap((release) => violationsOf(world, release))
+  return world.cluster.letGo.flatMap((trim) => violationsOf(world, trim))
 }
 
 /**
- * A release needs N promises from others. Each promiser must still have its replica, unless a fault destroyed
- * it, the node left, or it released the replica on later promises.
+ * A trim needs N promises from others. Each promiser must still have its replica, unless a fault destroyed
+ * it, the node left, or it trimmed the replica on later promises.
  */
-function violationsOf(world: World, release: LetGo): string[] {
+function violationsOf(world: World, trim: LetGo): string[] {
   const { cluster, taken, rotted, left } = world
-  const { node, key, atMs, replicas, promised } = release
+  const { node, key, atMs, replicas, promised } = trim
   const others = new Set(promised.filter((other) => other !== node))
-  if (others.size < replicas) return [`node ${node} released ${key} with too few promises: ${[...others]}`]
+  if (others.size < replicas) return [`node ${node} trimmed ${key} with too few promises: ${[...others]}`]
   const violators = promised.filter((other, i) => {
     if (diskOf(cluster, other).blocks.get(key)?.corrupt === false || left.has(other)) return false
     const id = `${other} ${key}`
     const lostMs = Math.max(taken.get(id)?.at(-1) ?? -PROMISE_AGE_MS, rotted.get(id) ?? -PROMISE_AGE_MS)
-    if (lostMs > atMs - PROMISE_AGE_MS || wentSince(letGoOf(world, key), release, i)) return false
+    if (lostMs > atMs - PROMISE_AGE_MS || wentSince(letGoOf(world, key), trim, i)) return false
     return !cluster.collected.some((one) => one.node === other && one.key === key)
   })
   return violators.map((other) => `${other} promised ${node} to keep ${key}, and does not have it`)
@@ -313,7 +313,7 @@ function statusIsAccurate(world: World, live: readonly number[]): void {
 
 /** Whether surplus replicas are kept longer than a run lasts, as they are by default. */
 function retainsSurplus({ scenario }: World): boolean {
-  return (scenario.config.releaseAfterMs ?? DEFAULTS.releaseAfterMs) > SURPLUS_RETENTION_MS
+  return (scenario.config.trimAfterMs ?? DEFAULTS.trimAfterMs) > SURPLUS_RETENTION_MS
 }
 
 /** Surplus replicas must be trimmed; with a long retention, on `gc --now`. */

@@ -7,7 +7,7 @@ import type { Core } from '@cairn/core'
 /** Counts a core's unfinished operations. In a quiescent network each count is 0. */
 export function pendingOf({ fetches, writes, reconciler, surveys, gc }: Core): Record<string, number> {
   const { surplus, claiming, collecting } = gc
-  const { releases } = surplus
+  const { trims } = surplus
   const loads = [...fetches.loads.values()].map((load) => load.pending + load.reported)
   return {
     wants: fetches.wants.byKey.size,
@@ -19,9 +19,9 @@ export function pendingOf({ fetches, writes, reconciler, surveys, gc }: Core): R
     pages: reconciler.listings.served.size,
     lookups: reconciler.listings.lookups.size,
     surveys: surveys.open.size + surveys.lookups.open.size,
-    attempts: releases.attempts.size + releases.copies.size,
-    checks: releases.checks.size,
+    attempts: trims.attempts.size + trims.copies.size,
+    checks: trims.checks.size,
     claims: claiming.waiting.size + claiming.taking.size + claiming.notices.size,
-    ended: collecting.sweep.known.size + collecting.queried.size + collecting.queries.size
+    ended: collecting.scan.known.size + collecting.queried.size + collecting.queries.size
   }
 }

@@ -94,8 +94,8 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
   const skewed = pick(random, 4) === 0 ? ids.slice(0, Math.floor(nodes / 2)) : []
   const config = drawConfig(random, replicas)
   const link = pick(random, 2) === 0 ? LAN : LOSSY
-  // Surplus replicas are either released during the run, which is harder, or kept, as they are by default.
-  const releaseAfterMs = pick(random, 4) > 0 ? 2_000 : DEFAULTS.releaseAfterMs
+  // Surplus replicas are either trimmed during the run, which is harder, or kept, as they are by default.
+  const trimAfterMs = pick(random, 4) > 0 ? 2_000 : DEFAULTS.trimAfterMs
   return {
     seed,
     nodes,
@@ -106,7 +106,7 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
     untilMs,
     skewed,
     link,
-    config: { ...config, releaseAfterMs },
+    config: { ...config, trimAfterMs },
     cutOff: cutOff as Scenario['cutOff']
   }
 }
@@ -120,7 +120,7 @@ function drawConfig(random: Random, replicas: number): Partial<Config> {
     suspicionMinMs: 2.5 * probeIntervalMs,
     repairDelayMs: 1_000 * (3 + pick(random, 13)),
     compareIdleMs: 5_000 * (1 + pick(random, 6)),
-    releaseRetryMs: 5_000,
+    trimRetryMs: 5_000,
     collectGraceMs: 3_000,
     collectedTellMs: 20_000
   }

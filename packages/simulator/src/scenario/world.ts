@@ -47,10 +47,10 @@ export interface World {
   readonly wrong: string[]
   /** When all data sent on slow links before the faults ended has arrived. */
   deliveredMs: number
-  /** Released replicas by key, with the numbers indexed and checked so far. */
+  /** Trimmed replicas by key, with the numbers indexed and checked so far. */
   readonly letGo: { byKey: Map<BlockKey, LetGo[]>; indexed: number; checked: number }
   /** The state at the last check: the disks, their versions, and a count of client results. */
-  readonly lastCheck: { disks: SimulatedDisk[]; versions: number[]; releases: number }
+  readonly lastCheck: { disks: SimulatedDisk[]; versions: number[]; trims: number }
 }
 
 /** The settings of nodes of another version. */
@@ -73,7 +73,7 @@ export function createWorld(scenario: Scenario): World {
   const sets = { outside: new Set(scenario.outside), left: new Set<number>() }
   const times = { taken: new Map(), rotted: new Map(), found: new Map<string, number[]>() }
   const maps = { ...times, replicated: new Map(), backups: new Map(), armed: new Set<number>() }
-  const releases = { byKey: new Map(), indexed: 0, checked: 0 }
+  const trims = { byKey: new Map(), indexed: 0, checked: 0 }
   const world: World = {
     scenario,
     cluster,
@@ -86,8 +86,8 @@ export function createWorld(scenario: Scenario): World {
     log: [],
     wrong: [],
     deliveredMs: 0,
-    letGo: releases,
-    lastCheck: { disks: [], versions: [], releases: -1 }
+    letGo: trims,
+    lastCheck: { disks: [], versions: [], trims: -1 }
   }
   cluster.receipted = (node, keys) => {
     if (keys.length > 0 && world.armed.delete(node)) cutPowerOf(world, node)
@@ -200,7 +200,7 @@ export const PROMISE_AGE_MS = 60_000
 
 /**
  * The nodes that must have an acknowledged block: those that signed a receipt, or held it when it last had N
- * replicas. A node that released its replica is replaced by its promisers. Nodes that lost the block to a
+ * replicas. A node that trimmed its replica is replaced by its promisers. Nodes that lost the block to a
  * fault are excluded.
  */
 export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
@@ -217,7 +217,7 @@ export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
     const signed = sinceMs.get(node) ?? Number.POSITIVE_INFINITY
     if (atMs < signed) continue
     sinceMs.delete(node)
-    // it released a different replica, which it got later or held without that claim
+    // it trimmed a different replica, which it got later or held without that claim
     if (isLost(world, { node, key, claimant }, signed, atMs)) continue
     for (const [other, ms] of successorsOf(all, i)) sinceMs.set(other, Math.max(startedMs, ms))
   }
@@ -228,7 +228,7 @@ export function keepersOf(world: World, record: Put, key: BlockKey): number[] {
   return [...sinceMs].filter(retains).map(([node]) => node)
 }
 
-/** The nodes that took over a released replica, and since when: its promisers, followed transitively. */
+/** The nodes that took over a trimmed replica, and since when: its promisers, followed transitively. */
 function successorsOf(all: readonly LetGo[], i: number): [number, number][] {
   const { promised, promisedMs } = all[i] as LetGo
   return promised.flatMap((node, k) => {
@@ -267,7 +267,7 @@ function isLost(
   )
 }
 
-/** The releases of a block, in order. */
+/** The trims of a block, in order. */
 export function letGoOf({ cluster, letGo }: World, key: BlockKey): readonly LetGo[] {
   for (; letGo.indexed < cluster.letGo.length; letGo.indexed++) {
     const one = cluster.letGo[letGo.indexed] as LetGo

@@ -41,7 +41,7 @@ const LINKS = [LAN, LOSSY]
 
 /** A cluster whose first `joined` nodes are members. */
 function start(seed: number, nodes = 5, joined = nodes): Cluster {
-  const times = { repairDelayMs: 3_000, releaseAfterMs: 2_000, releaseRetryMs: 5_000, forgetMs: FORGET_MS }
+  const times = { repairDelayMs: 3_000, trimAfterMs: 2_000, trimRetryMs: 5_000, forgetMs: FORGET_MS }
   const config = { ...times, collectGraceMs: 3_000, collectedTellMs: 10_000, keepEndedMs: PERSIST_MS }
   const link = LINKS[seed % LINKS.length] ?? LAN
   const cluster = simulateCluster({ seed, nodes, link, config })

@@ -32,8 +32,8 @@ const NAME = 'photos'
 const SEEDS = sampleOf([1], [1, 2])
 const OWNER = peerOf(0)
 const ID = refId({ owner: OWNER, name: NAME }, hash256)
-/** Short delays, so that replicas are released within the test. */
-const HASTY = { releaseAfterMs: 3_000, repairDelayMs: 3_000 }
+/** Short delays, so that replicas are trimmed within the test. */
+const HASTY = { trimAfterMs: 3_000, repairDelayMs: 3_000 }
 
 const mirrors = suite('mirrors in virtual time')
 
@@ -116,7 +116,7 @@ mirrors('a mirror follows a ref through failures and restarts, and frees unneede
   }
 })
 
-mirrors('copies held by mirrors do not count when replicas are released', () => {
+mirrors('copies held by mirrors do not count when replicas are trimmed', () => {
   for (const seed of SEEDS) {
     const eight = simulateCluster({ seed, nodes: 8, link: LAN, config: HASTY })
     joined(eight, [0, 1, 2, 3, 4])
@@ -136,7 +136,7 @@ mirrors('copies held by mirrors do not count when replicas are released', () => 
       return extra()
     })
     assert.ok(took !== undefined, `seed ${seed}: three copies each in the end`)
-    assert.ok(eight.letGo.length > 0, 'replicas were released')
+    assert.ok(eight.letGo.length > 0, 'replicas were trimmed')
     for (const { promised } of eight.letGo) assert.ok(promised.length >= 3)
     assert.ok(
       keys.every((key) => copiesOf(eight, key).length === 3),

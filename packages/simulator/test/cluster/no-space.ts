@@ -21,7 +21,7 @@ import {
 
 const RELAY = 0
 const LIMIT_MS = 120_000
-const config = { repairDelayMs: 3_000, collectGraceMs: 3_000, releaseShortMs: 2_000 }
+const config = { repairDelayMs: 3_000, collectGraceMs: 3_000, trimShortMs: 2_000 }
 
 function start(options: Partial<ClusterOptions> = {}): Cluster {
   const capacity = (node: number) => (node === RELAY ? 0 : 2 ** 40)

@@ -7,7 +7,7 @@ import { MUTANTS, testMutant } from '../../src/index.ts'
 /** A fixed sample from every area. `npm run test:release` tests all mutants. */
 const PLAYED = [
   'a receipt is sent before the sync',
-  'a replica is released on N - 1 promises',
+  'a replica is trimmed on N - 1 promises',
   'dead nodes leave the roster',
   'a commit is reported before it is final',
   'a batch that deduplication has forgotten counts as new',

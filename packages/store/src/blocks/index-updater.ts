@@ -167,7 +167,7 @@ export class IndexUpdater {
     const state = { ...this.#state, applied: last.end, ...totals }
     this.#state = state
     if (!(await this.#persist({ rows, previous, segments: applied, state }, refused))) return
-    for (const { effects } of batch) for (const effect of effects) mark(effect, changes)
+    for (const { effects } of batch) for (const effect of effects) flagSlot(effect, changes)
     done()
   }
 
@@ -203,7 +203,7 @@ export class IndexUpdater {
 }
 
 /** Marks the slot as changed, unless the data only moved on disk. */
-function mark({ key, before, after, quiet }: Effect, changes: SlotChanges): void {
+function flagSlot({ key, before, after, quiet }: Effect, changes: SlotChanges): void {
   if (!quiet) changes.changed(key, rowStat(key, before), rowStat(key, after))
 }
 

@@ -62,7 +62,7 @@ export class SlotChanges {
   /** Every slot that may have blocks begins as changed. */
   constructor(source: SlotSource) {
     this.#source = source
-    for (let slot = 0; slot < SLOTS; slot++) if (source.blocksIn(slot) !== 0) this.#mark(slot, EVERY_N)
+    for (let slot = 0; slot < SLOTS; slot++) if (source.blocksIn(slot) !== 0) this.#flag(slot, EVERY_N)
   }
 
   /**
@@ -71,7 +71,7 @@ export class SlotChanges {
    */
   takeOver(slot: number, reported: number): void {
     this.#reported[slot] = (this.#reported[slot] as number) | reported
-    this.#mark(slot, this.#reported[slot] as number)
+    this.#flag(slot, this.#reported[slot] as number)
   }
 
   /** Records that a block changed from `before` to `after`. Undefined means not held. */
@@ -81,20 +81,20 @@ export class SlotChanges {
     const bits = (before ? bit(before.replicas) : 0) | (after ? bit(after.replicas) : 0)
     const isTracked = this.#options !== undefined && (this.#source.blocksIn(slot) ?? 0) >= TRACKED_BLOCKS_MIN
     const isMassDeletion = this.#keyCount >= TRACKED_DELETIONS_MAX && countedUnder(after) === UNCLAIMED_N
-    this.#mark(slot, bits, isTracked && !isMassDeletion ? [key] : undefined)
+    this.#flag(slot, bits, isTracked && !isMassDeletion ? [key] : undefined)
   }
 
   /** Marks every slot that was ever reported as changed. */
-  markAll(): void {
-    this.#markReported(undefined)
+  flagAll(): void {
+    this.#flagReported(undefined)
   }
 
-  #markReported(keys: readonly BlockKey[] | undefined): void {
-    for (const [slot, bits] of this.#reported.entries()) this.#mark(slot, bits, keys)
+  #flagReported(keys: readonly BlockKey[] | undefined): void {
+    for (const [slot, bits] of this.#reported.entries()) this.#flag(slot, bits, keys)
   }
 
   /** @param keys the keys that changed; undefined if they are unknown */
-  #mark(slot: number, bits: number, keys?: readonly BlockKey[]): void {
+  #flag(slot: number, bits: number, keys?: readonly BlockKey[]): void {
     if (bits === 0) return
     const earlier = this.#changed[slot] === 0 ? NO_KEYS : this.#removeKeys(slot)
     if (earlier !== undefined && keys !== undefined) {
@@ -136,7 +136,7 @@ export class SlotChanges {
   }
 
   async #take(limit: number, options: SummaryOptions | undefined): Promise<SlotSummary[]> {
-    if (sumSecret(options) !== sumSecret(this.#options)) this.#markReported(NO_KEYS)
+    if (sumSecret(options) !== sumSecret(this.#options)) this.#flagReported(NO_KEYS)
     this.#options = options
     const result: SlotSummary[] = []
     const handled: Dirty[] = []
@@ -151,7 +151,7 @@ export class SlotChanges {
         }
       }
     } catch (cause) {
-      for (const { slot, bits, keys } of handled) this.#mark(slot, bits, keys)
+      for (const { slot, bits, keys } of handled) this.#flag(slot, bits, keys)
       throw cause
     }
     return result
@@ -205,7 +205,7 @@ export class SlotChanges {
     const present = summaries.reduce((all, { replicas }) => all | bit(replicas), 0)
     for (let left = bits & (present | (this.#reported[slot] as number)); left !== 0; left &= left - 1) {
       if (returned.length === limit) {
-        this.#mark(slot, left, keys)
+        this.#flag(slot, left, keys)
         break
       }
       const replicas = 32 - Math.clz32(left & -left)

@@ -169,7 +169,7 @@ export class DiskSet {
     if (orphans.length > 0) this.assign(orphans)
   }
 
-  markUnmerged(disk: Disk): void {
+  flagUnmerged(disk: Disk): void {
     disk.strays++
     disk.record.unmerged = true
     this.edited()
@@ -187,7 +187,7 @@ export class DiskSet {
     if (disk.store === undefined) return
     disk.fault = fault
     this.closeDisk(disk)
-    if (this.isManaged) this.markUnmerged(disk)
+    if (this.isManaged) this.flagUnmerged(disk)
     this.reassignOrphans()
     this.#options.onError(new CairnError('DISK_FAILED', fault.problem))
     this.#options.onChange()

@@ -48,7 +48,7 @@ export class Listings {
         for (const summary of summaries) {
           if (set.ownerOf(summary.slot) === disk) this.#take(summary, taken)
           // Strays that the layout does not know of, as after it was restored from a backup.
-          else if (isQuiet && summary.blocks > 0 && !disk.record.unmerged) set.markUnmerged(disk)
+          else if (isQuiet && summary.blocks > 0 && !disk.record.unmerged) set.flagUnmerged(disk)
         }
         more = summaries.length === wanted
       }
@@ -95,7 +95,7 @@ export class Listings {
     return { ...page, slots, version: this.#versionOf(versions, options.fromSlot) }
   }
 
-  /** A sweep continues from the version of its first page, so later pages need none of their own. */
+  /** A scan continues from the version of its first page, so later pages need none of their own. */
   #versionOf(versions: Versions, fromSlot: number): number {
     const last = this.#versions.get(this.#version)
     const isSame =

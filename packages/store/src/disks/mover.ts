@@ -134,7 +134,7 @@ export class Mover {
       for (const disk of set.online()) {
         const mayStay = set.accepting().includes(disk)
         if (!rebalances && mayStay) continue
-        await this.#sweep(disk, refused, () => this.#forOwnSlots(disk, refused))
+        await this.#visitSlots(disk, refused, () => this.#forOwnSlots(disk, refused))
         // A drain that began during this pass is left to the next.
         if (!mayStay && set.owns(disk) && !this.#isWoken) this.stuck.add(disk)
         else this.stuck.delete(disk)
@@ -169,7 +169,7 @@ export class Mover {
       return
     }
     if (!record.unmerged && record.role === 'active') return
-    const isMerged = await this.#sweep(disk, refused, () => (slot, hasRows) => {
+    const isMerged = await this.#visitSlots(disk, refused, () => (slot, hasRows) => {
       const owner = set.ownerOf(slot)
       if (!hasRows || owner === disk) return undefined
       return refused.has(owner) ? 'stuck' : owner
@@ -201,7 +201,7 @@ export class Mover {
   }
 
   /** Visits all slots of a disk in order, and moves those that are chosen. True if none was left behind. */
-  async #sweep(disk: Disk, refused: Set<Disk>, chooser: () => Choice): Promise<boolean> {
+  async #visitSlots(disk: Disk, refused: Set<Disk>, chooser: () => Choice): Promise<boolean> {
     this.#source = disk
     let isComplete = true
     try {

@@ -60,7 +60,7 @@ export async function moveSlots(
       await deleteOriginals(set, from, valid)
       return refused
     } finally {
-      for (const disk of written) set.markUnmerged(disk)
+      for (const disk of written) set.flagUnmerged(disk)
     }
   })
 }
@@ -90,7 +90,7 @@ async function deleteOriginals(set: DiskSet, from: Disk, copies: readonly Copied
   } catch (cause) {
     if (!(cause instanceof DiskRefusal)) throw cause // otherwise the slots have moved all the same
   } finally {
-    if (!isClean) set.markUnmerged(from)
+    if (!isClean) set.flagUnmerged(from)
   }
 }
 

@@ -71,22 +71,22 @@ export function indexDirectory(directory: string): string {
 }
 
 /** Marker file that makes the next open rebuild the index. */
-export function rebuildMark(directory: string): string {
+export function rebuildFlagPath(directory: string): string {
   return join(directory, REBUILD_NAME)
 }
 
 /** Marker file that exists while the index is open. Finding it at open means a crash. */
-export function inUseMark(directory: string): string {
+export function inUsePath(directory: string): string {
   return join(directory, IN_USE_NAME)
 }
 
 export async function recover(recovery: Recovery): Promise<Recovered> {
   const { files } = recovery
-  const [mark, inUse] = [rebuildMark(files.directory), inUseMark(files.directory)]
-  const [marked, crashed] = await Promise.all([exists(mark), exists(inUse)])
+  const [rebuildFlag, inUse] = [rebuildFlagPath(files.directory), inUsePath(files.directory)]
+  const [isFlagged, crashed] = await Promise.all([exists(rebuildFlag), exists(inUse)])
   const directory = recovery.index ?? indexDirectory(files.directory)
   // A corrupt index may have caused the crash: LevelDB aborts on some kinds of corruption.
-  if (recovery.rebuild || marked || (crashed && !(await areTablesIntact(directory)))) {
+  if (recovery.rebuild || isFlagged || (crashed && !(await areTablesIntact(directory)))) {
     await Catalog.destroy(directory)
   }
   await writeFile(inUse, '')
@@ -99,7 +99,7 @@ export async function recover(recovery: Recovery): Promise<Recovered> {
     await Catalog.destroy(directory)
     catalog = await openCatalog(directory, recovery)
     const rebuilt = await replayAllSegments(recovery, catalog, sizes)
-    if (marked) await rm(mark)
+    if (isFlagged) await rm(rebuildFlag)
     return rebuilt
   } catch (cause) {
     await catalog.close()

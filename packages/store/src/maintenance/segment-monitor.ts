@@ -57,7 +57,7 @@ export class SegmentMonitor {
     const { files, segments } = this.#context
     if (this.#gone !== undefined) return { saved: [], lost: [] }
     if (await files.isPresent()) return this.salvage(await findLosses(files, segments))
-    this.#markGone(`${files.directory} was removed or unmounted`)
+    this.#setGone(`${files.directory} was removed or unmounted`)
     return { saved: [], lost: [] }
   }
 
@@ -82,14 +82,14 @@ export class SegmentMonitor {
       }
     } catch (cause) {
       if (!CairnError.is(cause, 'READ_ONLY') && !CairnError.is(cause, 'DISK_FAILED')) throw cause
-      this.#markGone(`${lossError(files, losses, salvaged).message}, and writes fail: ${cause.message}`)
+      this.#setGone(`${lossError(files, losses, salvaged).message}, and writes fail: ${cause.message}`)
       return salvaged
     }
     if (salvaged.saved.length + salvaged.lost.length > 0) onError(lossError(files, losses, salvaged))
     return salvaged
   }
 
-  #markGone(why: string): void {
+  #setGone(why: string): void {
     this.#gone = new CairnError('DISK_FAILED', `the disk is gone, so its replicas no longer count: ${why}`, {
       hint: 'reattach the disk and restart the node; meanwhile other nodes replace its replicas'
     })

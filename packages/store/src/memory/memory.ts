@@ -95,7 +95,7 @@ export function memoryStore({ capacity, onLost, nowMs = () => performance.now() 
     ended: async (options) => usable().ledger.unclaimed(options),
     endedTotal: () => usable().ledger.unclaimedTotal,
     delete: async (keys) => each(keys, remove),
-    letGo: async (copies) => each(copies, releaseCopy),
+    letGo: async (copies) => each(copies, trimCopy),
     collect: async (copies) => each(copies, collect),
     forget: async (copies) => each(copies, forget),
     async mirroredSizes(keys, claimant) {
@@ -174,7 +174,7 @@ function heads(memory: Memory, slot: number, options: ListOptions): BlockHead[] 
   return memory.ledger.list(slot, options).map((stat) => headOf(memory, stat) as BlockHead)
 }
 
-function releaseCopy(memory: Memory, { key, claims }: KnownCopy): void {
+function trimCopy(memory: Memory, { key, claims }: KnownCopy): void {
   const held = memory.ledger.stat(key)
   if (held === undefined || isMirrored(memory.ledger.claims(key))) return
   if (isUnchanged(held.claims, claims)) remove(memory, key)

@@ -4,7 +4,7 @@ import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { areTablesIntact, isIntact } from '../../src/catalog/index-tables.ts'
-import { indexDirectory, inUseMark } from '../../src/maintenance/recover.ts'
+import { indexDirectory, inUsePath } from '../../src/maintenance/recover.ts'
 import { entry, flip, inScratch, withStore } from '../scratch.ts'
 
 const tables = suite('index-tables')
@@ -40,7 +40,7 @@ tables('corruption that crashed the process does not crash the next open', () =>
     const table = await open(path, 'r+')
     await table.write(Buffer.alloc(8192), 0, 8192, 0)
     await table.close()
-    await writeFile(inUseMark(directory), '') // as the process left it
+    await writeFile(inUsePath(directory), '') // as the process left it
     await withStore({ directory }, async (store) => {
       for (const { key, bytes } of ENTRIES) assert.equal(await store.get(key), bytes)
     })

@@ -218,12 +218,12 @@ const [NEW, ...OLD] = sameSlot(101) as [Sample, ...Sample[]]
 const OPERATIONS: Record<string, (store: Store) => Promise<unknown>> = {
   'a put': (store) => store.put(entriesOf([NEW])),
   'a delete': (store) => store.put(tombstonesOf(OLD.slice(0, 1))),
-  async 'the sweep for unclaimed blocks'(store) {
+  async 'the scan for unclaimed blocks'(store) {
     const { blocks } = await store.ended({ collected: false, fromSlot: 0, limit: 100 })
     assert.is(blocks.length, 1)
     await store.collect(blocks)
   },
-  'the sweep for tombstones': async (store) => assert.is((await listed(store, true)).blocks.length, 1)
+  'the scan for tombstones': async (store) => assert.is((await listed(store, true)).blocks.length, 1)
 }
 
 /** The cost of each operation and of the summaries after it, in a slot of this many blocks. */

@@ -9,6 +9,7 @@ import { accepting, QUORUM_MS } from './calls.ts'
 import { checkpointNow } from './checkpoints.ts'
 import { sealLog } from './closing.ts'
 import { createLogCommit, type LogCommitPorts } from './commits.ts'
+import { endLog, maintainLogs } from './maintenance.ts'
 import { ACCEPTED, type LoggedBucket, type LogReply, type LogRequest, lastIndex, REFUSED } from './ports.ts'
 import { createLogReader, markOf } from './reader.ts'
 import { pageOf } from './replicas.ts'
@@ -22,7 +23,6 @@ import {
   leaderOf,
   stopLeading
 } from './state.ts'
-import { endLog, sweepLogs } from './sweep.ts'
 
 /** Serial requests of a checkpoint that waits for another: each stores blocks and then votes. */
 const CHECKPOINT_REQUESTS = 4
@@ -61,7 +61,7 @@ export function createBucketLog<Ref extends BucketRecord, Request, Update, Chang
   })
   const { replicas } = state
   const read = createLogReader(state)
-  inBackground(state, '', sweepLogs(state))
+  inBackground(state, '', maintainLogs(state))
 
   return {
     read,

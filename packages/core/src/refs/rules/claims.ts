@@ -51,7 +51,7 @@ export interface TreeClaims {
   readonly replicas: number
   readonly roots: readonly Uint8Array[]
   readonly except: readonly Uint8Array[]
-  /** Former fallbacks, which are swept even if their roots have tombstones. */
+  /** Former fallbacks, which are walked even if their roots have tombstones. */
   readonly unfinished?: readonly Uint8Array[]
   /** Further blocks whose claims end, without their links. */
   readonly blocks?: readonly BlockKey[]

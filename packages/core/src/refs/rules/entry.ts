@@ -200,7 +200,7 @@ function entryText(entry: RefEntry): string {
 }
 
 /** Marks the forks in a whole entry as `writeEntry` orders it: each acknowledged record after the first. */
-export function markForks(records: readonly KnownRef[]): KnownRef[] {
+export function flagForks(records: readonly KnownRef[]): KnownRef[] {
   const [best] = records
   if (best === undefined || !knownAcknowledged(best)) return [...records]
   const isBehind = (one: KnownRef) => one !== best && compareRefs(one.record, best.record) <= 0

@@ -1,7 +1,8 @@
 /**
- * Rollback detection. A node's disk holds the history of its runs, and each peer stores the last mark that
- * the node has announced. A mark is durable before it is announced, so one that is missing from the history
- * proves that the disk is older than what the node has done. Marks are signed, so no peer can invent one.
+ * Rollback detection. A node's disk holds the history of its runs, and each peer stores the last rollback
+ * counter that the node has announced. A counter is durable before it is announced, so one that is missing
+ * from the history proves that the disk is older than what the node has done. Counters are signed, so no peer
+ * can invent one.
  */
 
 import { toUtf8 } from '../../base/bytes.ts'
@@ -12,40 +13,40 @@ import { START_BYTES } from './ballot.ts'
 
 /** Runs in a history. A peer that has missed more restarts than this cannot detect a rollback. */
 export const RUNS_MAX = 64
-/** Peers whose marks a node stores, at about 130 bytes each. */
-export const MARKS_MAX = 1_024
+/** Peers whose counters a node stores, at about 130 bytes each. */
+export const COUNTERS_MAX = 1_024
 
-const MARK = { start: hex(START_BYTES), count: varint }
+const COUNTER = { start: hex(START_BYTES), count: varint }
 /** A point in a node's history: the random id of a run, and a counter that rises within and across runs. */
-export const markCodec = struct(MARK)
-export type Mark = Decoded<typeof markCodec>
+export const counterCodec = struct(COUNTER)
+export type Counter = Decoded<typeof counterCodec>
 
-export const signedMarkCodec = struct({ ...MARK, signature: bytes(SIGNATURE_BYTES) })
-export type SignedMark = Decoded<typeof signedMarkCodec>
+export const signedCounterCodec = struct({ ...COUNTER, signature: bytes(SIGNATURE_BYTES) })
+export type SignedCounter = Decoded<typeof signedCounterCodec>
 
-/** The last mark of each run, oldest first. */
-export const historyCodec = list(markCodec, RUNS_MAX)
+/** The last counter of each run, oldest first. */
+export const historyCodec = list(counterCodec, RUNS_MAX)
 
-/** A node's history and its peers' marks, as they are on disk. */
+/** A node's history and its peers' counters, as they are on disk. */
 export const voterStateCodec = struct({
   version: u8,
   isBehind: bool,
   history: historyCodec,
-  marks: list(struct({ peer: peerIdCodec, mark: signedMarkCodec }), MARKS_MAX)
+  counters: list(struct({ peer: peerIdCodec, counter: signedCounterCodec }), COUNTERS_MAX)
 })
 export const VOTER_STATE_VERSION = 1
 
-export function markStatement(network: string, { start, count }: Mark): Uint8Array {
+export function counterStatement(network: string, { start, count }: Counter): Uint8Array {
   return toUtf8(`cairn/mark/1\n${network}\n${start}\n${count}`)
 }
 
-/** Whether the history has reached this mark, or is too short to tell. */
-export function includesMark(history: readonly Mark[], mark: Mark): boolean {
-  if (history.some(({ start, count }) => start === mark.start && count >= mark.count)) return true
-  return history.length >= RUNS_MAX && history.every(({ count }) => count > mark.count)
+/** Whether the history has reached this counter, or is too short to tell. */
+export function includesCounter(history: readonly Counter[], counter: Counter): boolean {
+  if (history.some(({ start, count }) => start === counter.start && count >= counter.count)) return true
+  return history.length >= RUNS_MAX && history.every(({ count }) => count > counter.count)
 }
 
-/** The history with this mark as its latest. */
-export function withMark(history: readonly Mark[], { start, count }: Mark): Mark[] {
+/** The history with this counter as its latest. */
+export function withCounter(history: readonly Counter[], { start, count }: Counter): Counter[] {
   return [...history.filter((one) => one.start !== start), { start, count }].slice(-RUNS_MAX)
 }

@@ -1,4 +1,4 @@
-/** Periodic expiry of trash entries. Every node sweeps; the one whose swap succeeds reports it. */
+/** Periodic expiry of trash entries. Every node makes passes; the one whose swap succeeds reports it. */
 import { type AgreedTime, counted, sized, trashVerdict } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import type { PeerClocks } from '../health/peer-clocks.ts'
@@ -6,10 +6,10 @@ import type { Shell } from '../shell/shell.ts'
 import { hasStopped } from './flatten.ts'
 import type { TrashRefs } from './trash-refs.ts'
 
-/** Interval between sweeps, ms. Each lists all names. */
-const SWEEP_MS = 15 * 60_000
+/** Interval between passes, ms. Each lists all names. */
+const PASS_MS = 15 * 60_000
 
-export interface TrashSweepDeps extends Pick<Shell, 'usable' | 'log'> {
+export interface TrashExpiryDeps extends Pick<Shell, 'usable' | 'log'> {
   readonly entries: Pick<TrashRefs, 'list' | 'replace'>
   /** @throws CairnError CLOCK_UNCONFIRMED */
   agreedTime(): Promise<AgreedTime>
@@ -22,7 +22,7 @@ export interface TrashSweepDeps extends Pick<Shell, 'usable' | 'log'> {
  */
 export function timeAmongFriends(
   clocks: Pick<PeerClocks, 'agreedTime' | 'hasPeers'>
-): Pick<TrashSweepDeps, 'agreedTime' | 'hasTrustedPeers'> {
+): Pick<TrashExpiryDeps, 'agreedTime' | 'hasTrustedPeers'> {
   return {
     hasTrustedPeers: clocks.hasPeers,
     async agreedTime() {
@@ -32,20 +32,20 @@ export function timeAmongFriends(
   }
 }
 
-export function startTrashSweeps(deps: TrashSweepDeps, during: Shell['during']): void {
-  const sweep = async (): Promise<void> => {
+export function startTrashExpiry(deps: TrashExpiryDeps, during: Shell['during']): void {
+  const pass = async (): Promise<void> => {
     try {
-      await during(sweepTrash(deps))
+      await during(expireTrash(deps))
     } catch (error) {
       if (!hasStopped(deps)) deps.log('warn', `cannot expire the trash: ${asCairnError(error).message}`)
     }
     if (!hasStopped(deps)) timer.refresh()
   }
-  const timer = setTimeout(sweep, SWEEP_MS).unref()
+  const timer = setTimeout(pass, PASS_MS).unref()
 }
 
-/** An entry that fails waits for the next sweep. @throws CairnError if the list or the time is unknown */
-export async function sweepTrash(deps: TrashSweepDeps): Promise<void> {
+/** An entry that fails waits for the next pass. @throws CairnError if the list or the time is unknown */
+export async function expireTrash(deps: TrashExpiryDeps): Promise<void> {
   const { entries, log } = deps
   const all = await entries.list()
   if (all.length === 0) return

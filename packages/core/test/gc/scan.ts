@@ -4,23 +4,23 @@ import type { PeerId } from '../../src/base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import {
   allUnclaimed,
-  createSweep,
-  expediteSweep,
+  createScan,
+  expediteScan,
   forgetUnclaimed,
   isPageDue,
   postpone,
   recordAgreement,
   recordFound
-} from '../../src/gc/sweep.ts'
+} from '../../src/gc/scan.ts'
 import { CONFIG, keyIn } from '../support/data.ts'
 
-const sweeping = suite('sweep')
+const scanning = suite('scan')
 
-sweeping('blocks queried together share one record of agreement, which expires', () => {
-  const sweep = createSweep()
+scanning('blocks queried together share one record of agreement, which expires', () => {
+  const scan = createScan()
   const copies = [1, 2, 3].map((i) => ({ key: keyIn(i), replicas: 3, claims: [], forMs: 0 }))
-  recordFound(sweep, { token: 1, copies, next: undefined }, 0, 0)
-  const [a, b, c] = [...allUnclaimed(sweep)]
+  recordFound(scan, { token: 1, copies, next: undefined }, 0, 0)
+  const [a, b, c] = [...allUnclaimed(scan)]
   assert.ok(a && b && c)
   const record = (blocks: (typeof a)[], id: string, nowMs: number): void =>
     recordAgreement(blocks, id as PeerId, { nowMs, freshMs: 100 })
@@ -43,32 +43,32 @@ sweeping('blocks queried together share one record of agreement, which expires',
   )
 })
 
-/** A sweep whose first page had all the blocks that may wait in memory, and whose second had another. */
+/** A scan whose first page had all the blocks that may wait in memory, and whose second had another. */
 function withBacklog({ isHurried }: { isHurried: boolean }) {
-  const sweep = createSweep()
+  const scan = createScan()
   const copies = Array.from({ length: LIMITS.endedKnown / 2 }, (_, i) => {
     return { key: keyIn(i % 1_000, i), replicas: 3, claims: [], forMs: 0 }
   })
-  if (isHurried) expediteSweep(sweep, false)
-  assert.ok(isPageDue(sweep, CONFIG, 0))
-  recordFound(sweep, { token: 1, copies, next: 1_000 }, 0, CONFIG.collectGraceMs)
-  assert.ok(isPageDue(sweep, CONFIG, 0))
+  if (isHurried) expediteScan(scan, false)
+  assert.ok(isPageDue(scan, CONFIG, 0))
+  recordFound(scan, { token: 1, copies, next: 1_000 }, 0, CONFIG.collectGraceMs)
+  assert.ok(isPageDue(scan, CONFIG, 0))
   const more = [{ key: keyIn(1_000), replicas: 3, claims: [], forMs: 0 }]
-  recordFound(sweep, { token: 2, copies: more, next: 1_001 }, 0, CONFIG.collectGraceMs)
-  return sweep
+  recordFound(scan, { token: 2, copies: more, next: 1_001 }, 0, CONFIG.collectGraceMs)
+  return scan
 }
 
-sweeping('it retains no key of a block that was collected or postponed', () => {
-  const sweep = withBacklog({ isHurried: true })
-  const [first, ...others] = [...allUnclaimed(sweep)].map(({ key }) => key)
-  for (const [i, key] of others.entries()) (i % 2 === 0 ? forgetUnclaimed : postpone)(sweep, key)
-  assert.equal([...sweep.bySlot.values()], [[first]])
+scanning('it retains no key of a block that was collected or postponed', () => {
+  const scan = withBacklog({ isHurried: true })
+  const [first, ...others] = [...allUnclaimed(scan)].map(({ key }) => key)
+  for (const [i, key] of others.entries()) (i % 2 === 0 ? forgetUnclaimed : postpone)(scan, key)
+  assert.equal([...scan.bySlot.values()], [[first]])
 })
 
-sweeping('a backlog is listed with pauses, except for gc --now', () => {
+scanning('a backlog is listed with pauses, except for gc --now', () => {
   const waiting = withBacklog({ isHurried: false })
   assert.equal([isPageDue(waiting, CONFIG, 0), isPageDue(waiting, CONFIG, 500)], [false, true])
   assert.ok(isPageDue(withBacklog({ isHurried: true }), CONFIG, 0))
 })
 
-sweeping.run()
+scanning.run()

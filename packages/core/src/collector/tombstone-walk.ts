@@ -1,7 +1,7 @@
 /**
- * Sweep of released trees: a depth-first walk that stops at referenced nodes, and writes tombstones for the
- * unreferenced blocks. A node's tombstone is written after those below it, and the roots come last. So any
- * node can resume an interrupted sweep, even after the tombstoned blocks were deleted.
+ * Tombstoning of released trees: a depth-first walk that stops at referenced nodes, and writes tombstones for
+ * the unreferenced blocks. A node's tombstone is written after those below it, and the roots come last. So
+ * any node can resume an interrupted walk, even after the tombstoned blocks were deleted.
  */
 import type { BlockKey } from '../base/block.ts'
 import { CairnError } from '../base/errors.ts'
@@ -17,12 +17,12 @@ const DEPTH_MAX = 1_200
 const LARGE_SUBTREE_BLOCKS = 64
 /** About 10 MB. */
 const LARGE_SUBTREES_MAX = 65_536
-/** The sweep passes over this many unreadable nodes. More suggest an outage, in which each read is slow. */
+/** The walk passes over this many unreadable nodes. More suggest an outage, in which each read is slow. */
 const UNREADABLE_MAX = 256
 /** Remembered failures: those of the unreadable nodes and of their ancestors. Others are walked again. */
 const FAILED_MAX = 65_536
 
-export interface Sweeping {
+export interface TombstoneWalk {
   readonly blocks: ClaimedBlocks
   readonly limits: CollectorLimits
   /** Those of these ids that a retained root references. */
@@ -31,7 +31,7 @@ export interface Sweeping {
   onProgress?: ((progress: { blocks: number; of?: number }) => void) | undefined
 }
 
-interface Sweep extends Sweeping {
+interface Walk extends TombstoneWalk {
   readonly roots: ReadonlySet<BlockKey>
   /** The blocks that await their tombstones, each with its height above the leaves. */
   readonly window: Map<BlockKey, number>
@@ -53,10 +53,10 @@ interface Fetched {
   readonly retained: ReadonlySet<string>
 }
 
-/** @throws CairnError of the first unreadable node, after everything that can be read was swept */
-export function* sweep(roots: readonly BlockLink[], sweeping: Sweeping): Task<void> {
-  const state: Sweep = {
-    ...sweeping,
+/** @throws CairnError of the first unreadable node, after everything that can be read was tombstoned */
+export function* tombstoneTrees(roots: readonly BlockLink[], options: TombstoneWalk): Task<void> {
+  const state: Walk = {
+    ...options,
     roots: new Set(roots.map(({ key }) => key)),
     window: new Map(),
     finished: new Map(),
@@ -66,17 +66,17 @@ export function* sweep(roots: readonly BlockLink[], sweeping: Sweeping): Task<vo
     steps: 0,
     written: 0
   }
-  const swept = new Set<BlockKey>()
+  const tombstoned = new Set<BlockKey>()
   const failures = new Map<BlockKey, CairnError>()
   for (const some of slices(roots, state.limits.readNodes)) {
     const retained = yield* state.referenced(some.flatMap((root) => [idOf(root), blockIdOf(root.key)]))
-    for (const { key } of some) if (!retained.has(blockIdOf(key))) swept.add(key)
+    for (const { key } of some) if (!retained.has(blockIdOf(key))) tombstoned.add(key)
     for (const root of yield* fetchNodes(state, unreferencedNodes(some, retained))) {
       const result = yield* visit(state, root, 0)
       if (CairnError.is(result)) failures.set(root.node.key, result)
     }
   }
-  for (const key of swept) if (!failures.has(key)) state.window.set(key, Number.MAX_SAFE_INTEGER)
+  for (const key of tombstoned) if (!failures.has(key)) state.window.set(key, Number.MAX_SAFE_INTEGER)
   yield* writeWindow(state, state.written + state.window.size)
   for (const error of failures.values()) throw error
 }
@@ -85,13 +85,13 @@ function unreferencedNodes(links: readonly BlockLink[], retained: ReadonlySet<st
   return links.filter((link) => link.codec !== RAW_CODEC && !retained.has(idOf(link)))
 }
 
-function heightOf({ finished, largeSubtrees }: Sweep, node: BlockLink): number | undefined {
+function heightOf({ finished, largeSubtrees }: Walk, node: BlockLink): number | undefined {
   const id = idOf(node)
   return finished.get(id) ?? largeSubtrees.get(id)
 }
 
 /** Reads those of these nodes that are not finished. */
-function* fetchNodes(state: Sweep, candidates: readonly BlockLink[]): Task<Fetched[]> {
+function* fetchNodes(state: Walk, candidates: readonly BlockLink[]): Task<Fetched[]> {
   const nodes = candidates.filter((node) => heightOf(state, node) === undefined)
   if (nodes.length === 0) return []
   const read = yield* state.blocks.links(nodes)
@@ -102,7 +102,7 @@ function* fetchNodes(state: Sweep, candidates: readonly BlockLink[]): Task<Fetch
 }
 
 /** Adds the unreferenced blocks of a subtree to the window. Returns its height, or why it is unreadable. */
-function* visit(state: Sweep, fetched: Fetched, depth: number): Task<number | CairnError> {
+function* visit(state: Walk, fetched: Fetched, depth: number): Task<number | CairnError> {
   const { node, retained } = fetched
   const known = heightOf(state, node) ?? state.failed.get(idOf(node))
   if (known !== undefined) return known
@@ -127,7 +127,7 @@ function* visit(state: Sweep, fetched: Fetched, depth: number): Task<number | Ca
       else failure ??= below
     }
   }
-  // The node stays claimed, so that a later sweep finds the unreadable one again.
+  // The node stays claimed, so that a later walk finds the unreadable one again.
   if (failure !== undefined) return fail(state, node, failure)
   if (!retained.has(blockIdOf(node.key))) addToWindow(state, node.key, height)
   // The tombstone of a root waits for the end, so its parents need only follow its children.
@@ -139,24 +139,24 @@ function* visit(state: Sweep, fetched: Fetched, depth: number): Task<number | Ca
   return height
 }
 
-function fail({ failed }: Sweep, node: BlockLink, error: CairnError): CairnError {
+function fail({ failed }: Walk, node: BlockLink, error: CairnError): CairnError {
   if (failed.size < FAILED_MAX) failed.set(idOf(node), error)
   return error
 }
 
 /** The links below which claims may be left, or the read's error if the node may become readable */
-function* claimedLinks({ blocks }: Sweep, { node, links }: Fetched): Task<Fetched['links']> {
+function* claimedLinks({ blocks }: Walk, { node, links }: Fetched): Task<Fetched['links']> {
   if (!CairnError.is(links)) return links
   // No claim was made through a malformed node of a failed proposal.
   return links.code === 'BAD_DAG' || (yield* isGone(blocks, node, links)) ? [] : links
 }
 
-function addToWindow({ roots, window }: Sweep, key: BlockKey, height: number): void {
+function addToWindow({ roots, window }: Walk, key: BlockKey, height: number): void {
   if (!roots.has(key)) window.set(key, Math.max(height, window.get(key) ?? 0))
 }
 
 /** Each height goes in key order, so that a batch changes few slots for anti-entropy to compare. */
-function* writeWindow(state: Sweep, total?: number): Task<void> {
+function* writeWindow(state: Walk, total?: number): Task<void> {
   const levels = new Map<number, BlockKey[]>()
   for (const [key, height] of state.window) {
     if (levels.get(height)?.push(key) === undefined) levels.set(height, [key])

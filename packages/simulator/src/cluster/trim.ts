@@ -1,4 +1,4 @@
-/** Simulated store operations for the release protocol: listing, verifying and deleting surplus replicas. */
+/** Simulated store operations for the trim protocol: listing, verifying and deleting surplus replicas. */
 import { type CoreAction, isMirrored, isUnchanged, sharedClaims } from '@cairn/core'
 import { feed, nodeOf } from '../engine/simulation.ts'
 import { knownOf } from './collect.ts'
@@ -12,7 +12,7 @@ export function runIdOf(boot: number): string {
   return boot.toString(16).padStart(16, '0')
 }
 
-export function performRelease(cluster: Cluster, node: number, action: Action): void {
+export function performTrim(cluster: Cluster, node: number, action: Action): void {
   const disk = diskOf(cluster, node)
   switch (action.type) {
     case 'list-copies':
@@ -26,29 +26,29 @@ export function performRelease(cluster: Cluster, node: number, action: Action): 
       return
     case 'trim':
       later(cluster, node, SYNC_MS, () => {
-        for (const copy of action.copies) releaseCopy(cluster, node, copy)
+        for (const copy of action.copies) trimCopy(cluster, node, copy)
         reportChanges(cluster, node)
         feed(cluster, node, { type: 'gone', keys: action.copies.map(({ key }) => key) })
       })
   }
 }
 
-/** Records release messages for the invariant checks. */
-export function recordReleaseMessages(
-  { releaseMessages, nowMs }: Cluster,
+/** Records trim messages for the invariant checks. */
+export function recordTrimMessages(
+  { trimMessages, nowMs }: Cluster,
   node: number,
   action: CoreAction & { type: 'send' }
 ): void {
   const { to, message } = action
   if (message.type === 'release')
-    for (const { key } of message.copies) releaseMessages.set(`${node} ${key}`, nowMs)
+    for (const { key } of message.copies) trimMessages.set(`${node} ${key}`, nowMs)
   if (message.type === 'promise')
-    for (const key of message.keys) releaseMessages.set(`${node} ${nodeOf(to)} ${key}`, nowMs)
+    for (const key of message.keys) trimMessages.set(`${node} ${nodeOf(to)} ${key}`, nowMs)
 }
 
 /**
- * Whether a promiser has since released its own replica on others' promises. That is allowed: the last to ask
- * finds N members that are not releasing.
+ * Whether a promiser has since trimmed its own replica on others' promises. That is allowed: the last to ask
+ * finds N members that are not trimming.
  */
 export function wentSince(all: readonly LetGo[], { key, promised, promisedMs }: LetGo, i: number): boolean {
   const promisedAtMs = promisedMs[i] ?? Number.POSITIVE_INFINITY
@@ -61,16 +61,16 @@ function verify(cluster: Cluster, node: number, { token, keys }: Action & { type
   feed(cluster, node, { type: 'verified', token, known: knownOf(disk, keys) })
 }
 
-function releaseCopy(cluster: Cluster, node: number, { key, claims, replicas, promised }: TrimmedCopy): void {
+function trimCopy(cluster: Cluster, node: number, { key, claims, replicas, promised }: TrimmedCopy): void {
   const disk = diskOf(cluster, node)
   const block = disk.blocks.get(key)
   if (block === undefined || isMirrored(block.claims)) return
   if (!isUnchanged(sharedClaims(block.claims), claims)) return
   erase(disk, key)
-  const { releaseMessages, nowMs } = cluster
+  const { trimMessages, nowMs } = cluster
   const others = promised.map(nodeOf)
-  const promisedMs = others.map((other) => releaseMessages.get(`${other} ${node} ${key}`) ?? nowMs)
-  const sinceMs = releaseMessages.get(`${node} ${key}`) ?? nowMs
+  const promisedMs = others.map((other) => trimMessages.get(`${other} ${node} ${key}`) ?? nowMs)
+  const sinceMs = trimMessages.get(`${node} ${key}`) ?? nowMs
   cluster.letGo.push({ node, key, atMs: nowMs, replicas, promised: others, sinceMs, promisedMs })
 }
 

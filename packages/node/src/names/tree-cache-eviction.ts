@@ -1,6 +1,6 @@
 /**
- * Eviction from the tree cache, by mark and sweep. Recency would be the wrong rule: a daily backup never
- * reads an unchanged folder, but needs it on the day that it changes. The mark reads only this node's disk.
+ * Eviction from the tree cache, by reachability. Recency would be the wrong rule: a daily backup never
+ * reads an unchanged folder, but needs it on the day that it changes. The walk reads only this node's disk.
  */
 import { canName, keyOf } from '@cairn/blocks'
 import type { BlockKey, Retention } from '@cairn/core'
@@ -15,35 +15,35 @@ import { withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
 import { listOwnRecords, type OwnRecordsDeps } from './own-refs.ts'
 
-type SweepDeps = Pick<Shell, 'home' | 'store' | 'reads'>
+type EvictionDeps = Pick<Shell, 'home' | 'store' | 'reads'>
 
-/** Interval of the check whether a sweep is due, ms. Short enough for a laptop that is seldom on. */
+/** Interval of the check whether a pass is due, ms. Short enough for a laptop that is seldom on. */
 const CHECK_INTERVAL_MS = 600_000
-const SWEEP_INTERVAL_MS = 7 * 86_400_000
+const PASS_INTERVAL_MS = 7 * 86_400_000
 /**
- * A block is evicted once this many sweeps in a row have not reached it. Until then it may belong to an
+ * A block is evicted once this many passes in a row have not reached it. Until then it may belong to an
  * unfinished first backup, or to a removed state whose claims have yet to be ended.
  */
 const MISSES_MAX = 4
-/** The share of the limit that a sweep may leave in use, so that a full cache is not swept again at once. */
+/** The share of the limit that a pass may leave in use, so that a full cache needs no new pass at once. */
 const RETAINED_SHARE = 3 / 4
 /** Prefixes of entries in the scratch set. */
-const [MARKED, VISITED] = ['01', '02']
+const [REACHED, VISITED] = ['01', '02']
 
-/** Returns the function that stops the sweeps. */
-export function startTreeCacheSweeps(
-  shell: SweepDeps & OwnRecordsDeps & Pick<Shell, 'log'>,
+/** Returns the function that stops the passes. */
+export function startTreeCacheEviction(
+  shell: EvictionDeps & OwnRecordsDeps & Pick<Shell, 'log'>,
   cache: OpenTreeCache
 ) {
   const stopped = new AbortController()
-  const sweepIfDue = async (): Promise<void> => {
+  const evictIfDue = async (): Promise<void> => {
     if (!cache.isEnabled()) return
-    const { bytes, sweptMs } = await cache.table.totals()
-    if (bytes < cache.bytesMax && Math.abs(Date.now() - sweptMs) < SWEEP_INTERVAL_MS) return
+    const { bytes, evictedMs } = await cache.table.totals()
+    if (bytes < cache.bytesMax && Math.abs(Date.now() - evictedMs) < PASS_INTERVAL_MS) return
     const { names } = await listOwnRecords(shell)
-    await sweepTreeCache(shell, cache, names, stopped.signal)
+    await evictFromTreeCache(shell, cache, names, stopped.signal)
   }
-  const stop = runPeriodically(CHECK_INTERVAL_MS, sweepIfDue, (error) =>
+  const stop = runPeriodically(CHECK_INTERVAL_MS, evictIfDue, (error) =>
     shell.log('warn', `could not clean up the cache of folders: ${asCairnError(error).message}`)
   )
   return (): void => {
@@ -52,9 +52,9 @@ export function startTreeCacheSweeps(
   }
 }
 
-/** If the cache is full, only marked blocks stay, and the current states of names are marked first. */
-export function sweepTreeCache(
-  shell: SweepDeps,
+/** If the cache is full, only reached blocks stay, and the current states of names are walked first. */
+export function evictFromTreeCache(
+  shell: EvictionDeps,
   cache: OpenTreeCache,
   names: readonly Pick<Retention, 'kind' | 'trees'>[],
   signal?: AbortSignal
@@ -66,16 +66,16 @@ export function sweepTreeCache(
     )
     const rootsOf = (isCurrent: boolean) =>
       trees.filter((tree) => tree.isCurrent === isCurrent).map(({ root }) => CID.decode(root))
-    await mark(shell, cache, [rootsOf(true), rootsOf(false)], { set, signal })
+    await addReached(shell, cache, [rootsOf(true), rootsOf(false)], { set, signal })
     let last: BlockKey | undefined
     for (;;) {
       signal?.throwIfAborted()
       const entries = await cache.table.entriesAfter(last)
-      if (entries.length === 0) return await cache.write({ sweptMs: Date.now() })
+      if (entries.length === 0) return await cache.write({ evictedMs: Date.now() })
       last = entries.at(-1)?.key
-      const isMarked = await set.has(entries.map(({ key }) => MARKED + key))
+      const isReached = await set.has(entries.map(({ key }) => REACHED + key))
       const changed = entries.flatMap((entry, i) => {
-        const misses = isMarked[i] ? 0 : isFull ? MISSES_MAX : entry.misses + 1
+        const misses = isReached[i] ? 0 : isFull ? MISSES_MAX : entry.misses + 1
         return misses === entry.misses ? [] : { ...entry, misses }
       })
       await cache.write({
@@ -86,9 +86,9 @@ export function sweepTreeCache(
   })
 }
 
-/** Marks the cached blocks below each group of roots in turn, as far as they fit. */
-async function mark(
-  shell: SweepDeps,
+/** Adds the cached blocks below each group of roots in turn, as far as they fit. */
+async function addReached(
+  shell: EvictionDeps,
   cache: OpenTreeCache,
   groups: readonly CID[][],
   { set, signal }: { set: ScratchSet; signal: AbortSignal | undefined }
@@ -100,7 +100,7 @@ async function mark(
     for await (const found of walkTrees(local, roots, { visited: set, prefix: VISITED, signal })) {
       const keys = found.flatMap(({ cid }) => (canName(cid) ? keyOf(cid) : []))
       const cached = (await cache.table.entries(keys)).filter((entry) => entry !== undefined)
-      for (const { size } of await addNew(set, cached, ({ key }) => MARKED + key)) freeBytes -= size
+      for (const { size } of await addNew(set, cached, ({ key }) => REACHED + key)) freeBytes -= size
       if (freeBytes <= 0) return
     }
   }

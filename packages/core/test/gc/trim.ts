@@ -8,19 +8,19 @@ import {
   attemptsDeadline,
   type Copy,
   cancel,
-  createReleases,
+  createTrims,
   expireAttempts,
   isBeingDeleted,
   onGone,
   onPromise,
-  onRelease,
+  onTrim,
   onVerified,
   openAttempt,
-  type ReleaseAction,
-  type ReleaseMessage,
-  releasesForget,
+  type TrimAction,
+  type TrimMessage,
+  trimsForget,
   unverify
-} from '../../src/gc/release.ts'
+} from '../../src/gc/trim.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { CONFIG, keyIn, peer } from '../support/data.ts'
 import { type Bug, explore } from '../support/gc.ts'
@@ -34,15 +34,15 @@ const copy = (n: number, more: Partial<Copy> = {}): Copy => {
   return { key: keyIn(n), replicas: 2, claims: [CLAIM], ...more }
 }
 const runIdOf = (n: number) => n.toString(16).padStart(16, '0')
-const releases = () => createReleases(peer(0), runIdOf(1), CONFIG)
-const sent = (actions: readonly ReleaseAction[]) =>
+const trims = () => createTrims(peer(0), runIdOf(1), CONFIG)
+const sent = (actions: readonly TrimAction[]) =>
   actions.flatMap((action) => (action.type === 'send' ? [action] : []))
-const gone = (actions: readonly ReleaseAction[]) =>
+const gone = (actions: readonly TrimAction[]) =>
   actions.flatMap((action) => (action.type === 'trim' ? action.copies.map(({ key }) => key) : []))
-const promise = (attempt: number, keys: BlockKey[], runId = 1): ReleaseMessage & { type: 'promise' } => {
+const promise = (attempt: number, keys: BlockKey[], runId = 1): TrimMessage & { type: 'promise' } => {
   return { type: 'promise', runId: runIdOf(runId), attempt, keys }
 }
-const request = (copies: readonly Copy[]): ReleaseMessage & { type: 'release' } => {
+const request = (copies: readonly Copy[]): TrimMessage & { type: 'release' } => {
   return {
     type: 'release',
     runId: runIdOf(4),
@@ -56,7 +56,7 @@ const holding = (...copies: Copy[]) =>
 const guarded = suite('replicas of an owner with locks')
 
 guarded('the promises of the holders do not suffice until a guardian has given one', () => {
-  const state = releases()
+  const state = trims()
   const guardian = others[2]!
   const { key } = copy(1)
   openAttempt(state, [{ copy: copy(1), others, guardians: [guardian] }], 0)
@@ -112,7 +112,7 @@ every.run()
 const asks = suite('openAttempt')
 
 asks('asks all other holders, under a new attempt number each time', () => {
-  const state = releases()
+  const state = trims()
   const messages = sent(openAttempt(state, [{ copy: copy(1), others: [peer(0), ...others] }], 0))
   assert.equal(
     messages.map(({ to }) => to),
@@ -124,7 +124,7 @@ asks('asks all other holders, under a new attempt number each time', () => {
 })
 
 asks('skips a replica that is in an attempt or has too few other holders', () => {
-  const state = releases()
+  const state = trims()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   const few = [peer(0), peer(1), peer(1)]
   const asking = [
@@ -137,14 +137,14 @@ asks('skips a replica that is in an attempt or has too few other holders', () =>
 })
 
 asks('splits requests with many claims into messages that fit', () => {
-  const claims = Array.from({ length: LIMITS.releaseClaims }, (_, i) => {
+  const claims = Array.from({ length: LIMITS.trimClaims }, (_, i) => {
     return { claimant: i.toString(16).padStart(66, '0'), sequence: 2 ** 50, live: true }
   })
   const asking = Array.from({ length: 4 }, (_, i) => ({
     copy: copy(i, { claims }),
     others: others.slice(0, 2)
   }))
-  const messages = sent(openAttempt(releases(), asking, 0)).map(({ message }) => message)
+  const messages = sent(openAttempt(trims(), asking, 0)).map(({ message }) => message)
   assert.is(messages.length, 8)
   for (const message of messages) assert.ok(encodeMessage(message).length < MESSAGE_BYTES_MAX)
 })
@@ -154,7 +154,7 @@ asks.run()
 const promises = suite('onPromise')
 
 promises('deletes the replica once, after N promises from members that were asked', () => {
-  const state = releases()
+  const state = trims()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   assert.equal(onPromise(state, peer(1), promise(1, [keyIn(1)])), [])
   assert.equal(onPromise(state, peer(1), promise(1, [keyIn(1)])), [], 'a duplicate counts once')
@@ -166,7 +166,7 @@ promises('deletes the replica once, after N promises from members that were aske
 })
 
 promises('ignores promises for another attempt or run', () => {
-  const state = releases()
+  const state = trims()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   cancel(state, keyIn(1))
   openAttempt(state, [{ copy: copy(1), others }], 0)
@@ -177,24 +177,24 @@ promises('ignores promises for another attempt or run', () => {
 })
 
 promises('discards the promise of a dead member', () => {
-  const state = releases()
+  const state = trims()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   onPromise(state, peer(1), promise(1, [keyIn(1)]))
-  releasesForget(state, peer(1))
+  trimsForget(state, peer(1))
   assert.equal(onPromise(state, peer(2), promise(1, [keyIn(1)])), [])
   assert.equal(gone(onPromise(state, peer(3), promise(1, [keyIn(1)]))), [keyIn(1)])
 })
 
 promises('an attempt times out, except for replicas being deleted', () => {
-  const state = releases()
+  const state = trims()
   openAttempt(
     state,
     [1, 2].map((n) => ({ copy: copy(n), others })),
     0
   )
   for (const from of others) onPromise(state, from, promise(1, [keyIn(1)]))
-  assert.is(attemptsDeadline(state), CONFIG.releaseTimeoutMs)
-  assert.is(expireAttempts(state, CONFIG.releaseTimeoutMs).length, 1)
+  assert.is(attemptsDeadline(state), CONFIG.trimTimeoutMs)
+  assert.is(expireAttempts(state, CONFIG.trimTimeoutMs).length, 1)
   assert.is(attemptsDeadline(state), Number.POSITIVE_INFINITY)
   assert.equal([...state.copies.keys()], [keyIn(1)])
   cancel(state, keyIn(1))
@@ -205,11 +205,11 @@ promises('an attempt times out, except for replicas being deleted', () => {
 
 promises.run()
 
-const requested = suite('onRelease')
+const requested = suite('onTrim')
 
 requested('promises a verified replica that has all claims of the request', () => {
-  const state = releases()
-  const [verify] = onRelease(state, peer(5), request([copy(1), copy(2), copy(3)]), () => false)
+  const state = trims()
+  const [verify] = onTrim(state, peer(5), request([copy(1), copy(2), copy(3)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
   const more = { claims: [CLAIM, { ...CLAIM, claimant: 'bb'.repeat(33) }] }
   const lacking = { claims: [{ ...CLAIM, sequence: 1 }] }
@@ -224,8 +224,8 @@ requested('promises a verified replica that has all claims of the request', () =
 })
 
 requested('does not promise if its replication factor is higher than requested', () => {
-  const state = releases()
-  const [verify] = onRelease(state, peer(5), request([copy(1)]), () => false)
+  const state = trims()
+  const [verify] = onTrim(state, peer(5), request([copy(1)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
   const known = holding(copy(1, { replicas: 3 }))
   const { actions, unpromised } = onVerified(state, { token: verify.token, known })
@@ -235,8 +235,8 @@ requested('does not promise if its replication factor is higher than requested',
 
 requested('does not promise an unclaimed block, held or collected', () => {
   for (const held of [true, false]) {
-    const state = releases()
-    const [verify] = onRelease(state, peer(5), request([copy(1)]), () => false)
+    const state = trims()
+    const [verify] = onTrim(state, peer(5), request([copy(1)]), () => false)
     assert.ok(verify?.type === 'verify-copies')
     const claims = [{ ...CLAIM, sequence: 3, live: false }]
     const known = new Map([[keyIn(1), { held, replicas: 2, claims }]])
@@ -246,25 +246,25 @@ requested('does not promise an unclaimed block, held or collected', () => {
 })
 
 requested('does not reply during its own attempt, unless it yields', () => {
-  const state = releases()
+  const state = trims()
   openAttempt(state, [{ copy: copy(1), others }], 0)
   assert.equal(
-    onRelease(state, peer(1), request([copy(1)]), () => false),
+    onTrim(state, peer(1), request([copy(1)]), () => false),
     []
   )
   assert.equal(
-    onRelease(state, peer(7), request([copy(1)]), () => true),
+    onTrim(state, peer(7), request([copy(1)]), () => true),
     [],
     'that member was not asked'
   )
-  const [verify] = onRelease(state, peer(1), request([copy(1)]), () => true)
+  const [verify] = onTrim(state, peer(1), request([copy(1)]), () => true)
   assert.is(verify?.type, 'verify-copies')
   assert.is(state.copies.size, 0)
 })
 
 requested('an attempt or a loss during verification prevents the promise', () => {
-  const state = releases()
-  const [verify] = onRelease(state, peer(5), request([copy(1), copy(2)]), () => false)
+  const state = trims()
+  const [verify] = onTrim(state, peer(5), request([copy(1), copy(2)]), () => false)
   assert.ok(verify?.type === 'verify-copies')
   openAttempt(state, [{ copy: copy(1), others }], 0)
   unverify(state, keyIn(2))
@@ -273,12 +273,12 @@ requested('an attempt or a loss during verification prevents the promise', () =>
 })
 
 requested('bounds verifications, per member and in total', () => {
-  const state = releases()
-  const count = (from: number) => onRelease(state, peer(from), request([copy(1)]), () => false).length
+  const state = trims()
+  const count = (from: number) => onTrim(state, peer(from), request([copy(1)]), () => false).length
   for (let i = 0; i < 100; i++) count(1)
-  assert.is(state.checks.size, LIMITS.releaseChecksPerMember)
+  assert.is(state.checks.size, LIMITS.trimChecksPerMember)
   for (let i = 0; i < 100; i++) count(2 + i)
-  assert.is(state.checks.size, LIMITS.releaseChecks)
+  assert.is(state.checks.size, LIMITS.trimChecks)
 })
 
 requested.run()

@@ -1,7 +1,7 @@
 /**
- * Release protocol for deleting a surplus replica. The member opens a numbered attempt and asks the slot's
+ * Trim protocol for deleting a surplus replica. The member opens a numbered attempt and asks the slot's
  * holders to keep their replicas. Until it deletes or cancels, it gives no promise and no receipt for the
- * block. A holder promises if it is not releasing the block itself, its replica was verified within the scrub
+ * block. A holder promises if it is not trimming the block itself, its replica was verified within the scrub
  * period, and every claim in the request is on its disk. The member deletes after N other members have
  * promised for this attempt.
  * Safety needs no lease, clock or persistent state. A promise is made during the requester's attempt by a
@@ -20,7 +20,7 @@ import { partitionOf, replicasCodec } from '../placement/partition.ts'
 export const copyCodec = struct({
   key: blockKeyCodec,
   replicas: replicasCodec,
-  claims: list(registerCodec, LIMITS.releaseClaims)
+  claims: list(registerCodec, LIMITS.trimClaims)
 })
 
 /** A stored replica, with its replication factor and claims. */
@@ -35,26 +35,28 @@ export const RUN_ID_BYTES = 8
 /** The requester's run id and attempt number. The pair never repeats. */
 const number = { runId: hex(RUN_ID_BYTES), attempt: varint }
 
-export const RELEASE_MESSAGES = {
-  /** Asks the receiver to promise to keep blocks of which the sender has surplus replicas. */
-  release: tagged(50, { ...number, copies: list(copyCodec, LIMITS.releaseKeys) }),
+export const TRIM_MESSAGES = {
+  /**
+   * The trim request: asks the receiver to promise to keep blocks of which the sender has surplus replicas.
+   */
+  release: tagged(50, { ...number, copies: list(copyCodec, LIMITS.trimKeys) }),
   /** The sender promises to keep these blocks. */
-  promise: tagged(51, { ...number, keys: list(blockKeyCodec, LIMITS.releaseKeys) })
+  promise: tagged(51, { ...number, keys: list(blockKeyCodec, LIMITS.trimKeys) })
 }
 
-export type ReleaseMessage = Tagged<typeof RELEASE_MESSAGES>
+export type TrimMessage = Tagged<typeof TRIM_MESSAGES>
 
-type MessageOf<K extends ReleaseMessage['type']> = Extract<ReleaseMessage, { type: K }>
+type MessageOf<K extends TrimMessage['type']> = Extract<TrimMessage, { type: K }>
 
-export type ReleaseAction =
-  | { type: 'send'; to: PeerId; message: ReleaseMessage }
+export type TrimAction =
+  | { type: 'send'; to: PeerId; message: TrimMessage }
   /** Verify our replicas, unless they were verified within the scrub period. Reply with `verified`. */
   | { type: 'verify-copies'; token: number; keys: BlockKey[] }
   /** Delete each replica whose claims are unchanged. Reply `gone` with all keys, deleted or not. */
   | { type: 'trim'; copies: (Copy & { promised: PeerId[] })[] }
 
-/** A replica in one of our attempts. Once it is `going`, its release cannot be cancelled. */
-interface Releasing extends Copy {
+/** A replica in one of our attempts. Once it is `going`, its trim cannot be cancelled. */
+interface Trimming extends Copy {
   attempt: number
   queried: readonly PeerId[]
   /** The promises that it needs. */
@@ -70,12 +72,12 @@ interface Check {
   keys: Set<BlockKey>
 }
 
-export interface Releases {
+export interface Trims {
   readonly self: PeerId
-  readonly config: Pick<DataConfig, 'releaseTimeoutMs'>
+  readonly config: Pick<DataConfig, 'trimTimeoutMs'>
   readonly runId: string
   /** Replicas in an open attempt. None of them is promised to other members. */
-  readonly copies: Map<BlockKey, Releasing>
+  readonly copies: Map<BlockKey, Trimming>
   /** Open attempts and their deadlines. */
   readonly attempts: Map<number, number>
   /** Peers' requests under verification, with the keys that may still be promised. */
@@ -85,18 +87,18 @@ export interface Releases {
 }
 
 /** @param runId the run id: 16 hexadecimal digits, unique per run, so that attempt numbers never repeat */
-export function createReleases(self: PeerId, runId: string, config: Releases['config']): Releases {
+export function createTrims(self: PeerId, runId: string, config: Trims['config']): Trims {
   const maps = { copies: new Map(), attempts: new Map(), checks: new Map() }
   return { self, config, runId, ...maps, nextAttempt: 1, nextToken: 1 }
 }
 
 /** Whether a replica is being deleted. Writes of that block must not be acknowledged meanwhile. */
-export function isBeingDeleted({ copies }: Releases, key: BlockKey): boolean {
+export function isBeingDeleted({ copies }: Trims, key: BlockKey): boolean {
   return copies.get(key)?.going === true
 }
 
 /** A surplus replica, and the members asked to keep theirs. */
-export interface ReleaseRequest {
+export interface TrimRequest {
   copy: Copy
   others: readonly PeerId[]
   /** The sleeping holders that have confirmed a copy. Each replaces a promise, but one is always needed. */
@@ -106,16 +108,12 @@ export interface ReleaseRequest {
 }
 
 /** Opens one attempt for all replicas that are not in one yet and have enough other holders. */
-export function openAttempt(
-  state: Releases,
-  asking: readonly ReleaseRequest[],
-  nowMs: number
-): ReleaseAction[] {
+export function openAttempt(state: Trims, asking: readonly TrimRequest[], nowMs: number): TrimAction[] {
   const attempt = state.nextAttempt++
   const byPeer = new Map<PeerId, Copy[]>()
   for (const { copy, others, asleep = 0, guardians } of asking) {
     const distinct = [...new Set(others)].filter((peer) => peer !== state.self)
-    if (state.copies.has(copy.key) || copy.claims.length > LIMITS.releaseClaims) continue
+    if (state.copies.has(copy.key) || copy.claims.length > LIMITS.trimClaims) continue
     const needed = Math.max(1, copy.replicas - asleep)
     if (distinct.length < needed) continue
     const progress = { needed, guardians, promised: new Set<PeerId>(), going: false }
@@ -123,8 +121,8 @@ export function openAttempt(
     unverify(state, copy.key)
     for (const peer of distinct) byPeer.set(peer, [...(byPeer.get(peer) ?? []), copy])
   }
-  if (byPeer.size > 0) state.attempts.set(attempt, nowMs + state.config.releaseTimeoutMs)
-  const actions: ReleaseAction[] = []
+  if (byPeer.size > 0) state.attempts.set(attempt, nowMs + state.config.trimTimeoutMs)
+  const actions: TrimAction[] = []
   for (const [to, copies] of byPeer) {
     for (const part of inMessages(copies)) {
       const message = { type: 'release', runId: state.runId, attempt, copies: part } as const
@@ -135,7 +133,7 @@ export function openAttempt(
 }
 
 /** Withdraws a replica that may be deleted from all pending verifications, so that it is not promised. */
-export function unverify({ checks }: Releases, key: BlockKey): void {
+export function unverify({ checks }: Trims, key: BlockKey): void {
   for (const { keys } of checks.values()) keys.delete(key)
 }
 
@@ -150,9 +148,9 @@ function inMessages(copies: readonly Copy[]): Decoded<typeof copyCodec>[][] {
   for (const copy of copies) {
     const { claims } = copy
     const bytes = COPY_BYTES + REGISTER_BYTES * claims.length
-    if (parts.length === 0 || bytes > available || parts.at(-1)?.length === LIMITS.releaseKeys) {
+    if (parts.length === 0 || bytes > available || parts.at(-1)?.length === LIMITS.trimKeys) {
       parts.push([])
-      available = LIMITS.releaseBytes
+      available = LIMITS.trimBytes
     }
     const registers = claims.map(({ claimant, sequence, live }) => ({ claimant, sequence, live }))
     parts.at(-1)?.push({ ...copy, claims: registers })
@@ -162,21 +160,21 @@ function inMessages(copies: readonly Copy[]): Decoded<typeof copyCodec>[][] {
 }
 
 /**
- * Handles a release request. If both members are releasing the same block, the one that `yields` (earlier in
+ * Handles a trim request. If both members are trimming the same block, the one that `yields` (earlier in
  * the preference list) cancels its attempt and may promise. The other does not reply.
  */
-export function onRelease(
-  state: Releases,
+export function onTrim(
+  state: Trims,
   from: PeerId,
   message: MessageOf<'release'>,
   yields: (copy: Copy) => boolean
-): ReleaseAction[] {
+): TrimAction[] {
   for (const copy of message.copies) {
     const own = state.copies.get(copy.key)
     if (own !== undefined && !own.going && own.queried.includes(from) && yields(copy)) cancel(state, copy.key)
   }
   const fromPeer = [...state.checks.values()].filter(({ to }) => to === from).length
-  if (state.checks.size >= LIMITS.releaseChecks || fromPeer >= LIMITS.releaseChecksPerMember) return []
+  if (state.checks.size >= LIMITS.trimChecks || fromPeer >= LIMITS.trimChecksPerMember) return []
   const keys = message.copies.map(({ key }) => key).filter((key) => !state.copies.has(key))
   if (keys.length === 0) return []
   const token = state.nextToken++
@@ -200,9 +198,9 @@ export interface Unpromised {
  * claims. Promises are made in this step, because it can see that we have no open attempt for them.
  */
 export function onVerified(
-  state: Releases,
+  state: Trims,
   { token, known }: { token: number; known: ReadonlyMap<BlockKey, KnownClaims> }
-): { actions: ReleaseAction[]; unpromised: Unpromised | undefined } {
+): { actions: TrimAction[]; unpromised: Unpromised | undefined } {
   const check = state.checks.get(token)
   state.checks.delete(token)
   if (check === undefined) return { actions: [], unpromised: undefined }
@@ -223,7 +221,7 @@ export function onVerified(
 }
 
 /** Counts a promise if its attempt is still open, once for each member that was asked. */
-export function onPromise(state: Releases, from: PeerId, message: MessageOf<'promise'>): ReleaseAction[] {
+export function onPromise(state: Trims, from: PeerId, message: MessageOf<'promise'>): TrimAction[] {
   if (message.runId !== state.runId || !state.attempts.has(message.attempt)) return []
   const copies: (Copy & { promised: PeerId[] })[] = []
   for (const key of message.keys) {
@@ -241,16 +239,16 @@ export function onPromise(state: Releases, from: PeerId, message: MessageOf<'pro
 }
 
 /** Removes replicas from their attempts after the store's reply, whether or not it deleted them. */
-export function onGone(state: Releases, keys: readonly BlockKey[]): void {
+export function onGone(state: Trims, keys: readonly BlockKey[]): void {
   for (const key of keys) close(state, key)
 }
 
-/** Cancels the release of a replica, unless deletion has begun. */
-export function cancel(state: Releases, key: BlockKey): void {
+/** Cancels the trim of a replica, unless deletion has begun. */
+export function cancel(state: Trims, key: BlockKey): void {
   if (state.copies.get(key)?.going === false) close(state, key)
 }
 
-function close(state: Releases, key: BlockKey): void {
+function close(state: Trims, key: BlockKey): void {
   const own = state.copies.get(key)
   if (own === undefined) return
   state.copies.delete(key)
@@ -259,12 +257,12 @@ function close(state: Releases, key: BlockKey): void {
 }
 
 /** A member died: its promises no longer count. */
-export function releasesForget(state: Releases, peer: PeerId): void {
+export function trimsForget(state: Trims, peer: PeerId): void {
   for (const { promised, going } of state.copies.values()) if (!going) promised.delete(peer)
 }
 
 /** Cancels attempts that timed out. Returns the places of their replicas. */
-export function expireAttempts(state: Releases, nowMs: number): number[] {
+export function expireAttempts(state: Trims, nowMs: number): number[] {
   const partitions: number[] = []
   for (const [id, untilMs] of [...state.attempts]) {
     if (untilMs > nowMs) continue
@@ -279,6 +277,6 @@ export function expireAttempts(state: Releases, nowMs: number): number[] {
   return partitions
 }
 
-export function attemptsDeadline({ attempts }: Releases): number {
+export function attemptsDeadline({ attempts }: Trims): number {
   return Math.min(Number.POSITIVE_INFINITY, ...attempts.values())
 }

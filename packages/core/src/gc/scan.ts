@@ -1,5 +1,5 @@
 /**
- * Incremental sweep for unclaimed blocks. The store is listed page by page, and each sweep visits only slots
+ * Incremental scan for unclaimed blocks. The store is listed page by page, and each scan visits only slots
  * that changed since the previous one began, so blocks waiting out their grace period cost nothing.
  * Only half of the table is for waiting. A larger backlog waits in the store, where the age of its tombstones
  * measures the grace period, so the size of the table does not limit the rate of collection.
@@ -8,8 +8,8 @@ import { type BlockKey, type PeerId, SLOTS, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { isUnchanged, type Register } from '../claims/claim.ts'
-import type { Copy } from './release.ts'
 import type { TombstonedCopy } from './tombstones.ts'
+import type { Copy } from './trim.ts'
 
 const WAITING_MAX = LIMITS.endedKnown / 2
 /** After an overflow, the listing resumes at this size of the table. */
@@ -45,7 +45,7 @@ export interface UnclaimedListing {
   version?: number | undefined
 }
 
-export interface Sweep {
+export interface Scan {
   /** Unclaimed blocks in query order. */
   readonly known: Map<BlockKey, UnclaimedBlock>
   /** Their keys by slot. */
@@ -55,7 +55,7 @@ export interface Sweep {
   readonly forgotten: Set<BlockKey>
   fromSlot: number
   since: number
-  /** The version on the first page of this sweep. The next sweep asks for what changed since. */
+  /** The version on the first page of this scan. The next scan asks for what changed since. */
   version: number | undefined
   /** Some blocks were dropped because the table was full. */
   missed: boolean
@@ -65,14 +65,14 @@ export interface Sweep {
   backlogSinceMs: number | undefined
   /** When the next full scan is due. It finds blocks that the store failed to delete. */
   allDueMs: number
-  /** Remaining sweeps that skip the grace period, for `gc --now`. */
+  /** Remaining scans that skip the grace period, for `gc --now`. */
   hurried: number
   nextMs: number
   /** The claims of the last recorded block, shared with following blocks if equal. */
   claims: readonly Register[]
 }
 
-export function createSweep(): Sweep {
+export function createScan(): Scan {
   const none = { listing: undefined, version: undefined, missed: false, hurried: 0 }
   return {
     known: new Map(),
@@ -90,36 +90,36 @@ export function createSweep(): Sweep {
 }
 
 /**
- * `gc --now`: the current and the next sweep skip the grace period.
+ * `gc --now`: the current and the next scan skip the grace period.
  * @param isStuck the previous request freed nothing, so all slots are scanned
  */
-export function expediteSweep(sweep: Sweep, isStuck: boolean): void {
-  const isBetween = sweep.fromSlot === 0 && sweep.listing === undefined
-  sweep.hurried = isBetween ? 1 : 2
-  sweep.nextMs = Number.NEGATIVE_INFINITY
-  if (isStuck || sweep.hasDeferred) sweep.allDueMs = Number.NEGATIVE_INFINITY
-  for (const one of sweep.known.values()) one.sinceMs = Number.NEGATIVE_INFINITY
+export function expediteScan(scan: Scan, isStuck: boolean): void {
+  const isBetween = scan.fromSlot === 0 && scan.listing === undefined
+  scan.hurried = isBetween ? 1 : 2
+  scan.nextMs = Number.NEGATIVE_INFINITY
+  if (isStuck || scan.hasDeferred) scan.allDueMs = Number.NEGATIVE_INFINITY
+  for (const one of scan.known.values()) one.sinceMs = Number.NEGATIVE_INFINITY
 }
 
 /** Whether to request the next page. */
 export function isPageDue(
-  sweep: Sweep,
+  scan: Scan,
   { collectIntervalMs, collectGraceMs }: Pick<DataConfig, 'collectIntervalMs' | 'collectGraceMs'>,
   nowMs: number
 ): boolean {
-  if (sweep.listing !== undefined || nowMs < sweep.nextMs) return false
-  sweep.nextMs = nowMs + collectIntervalMs
-  if (sweep.missed && sweep.known.size > RESUME_SIZE) return false
-  if (sweep.fromSlot > 0) return true
-  if (!sweep.missed && nowMs < sweep.allDueMs) return !sweep.hasDeferred
-  Object.assign(sweep, { since: 0, allDueMs: nowMs + collectGraceMs, missed: false, hasDeferred: false })
+  if (scan.listing !== undefined || nowMs < scan.nextMs) return false
+  scan.nextMs = nowMs + collectIntervalMs
+  if (scan.missed && scan.known.size > RESUME_SIZE) return false
+  if (scan.fromSlot > 0) return true
+  if (!scan.missed && nowMs < scan.allDueMs) return !scan.hasDeferred
+  Object.assign(scan, { since: 0, allDueMs: nowMs + collectGraceMs, missed: false, hasDeferred: false })
   return true
 }
 
 /** Applies one page of the listing. */
-export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number, graceMs: number): void {
-  sweep.listing = undefined
-  sweep.version ??= found.version
+export function recordFound(scan: Scan, found: UnclaimedListing, nowMs: number, graceMs: number): void {
+  scan.listing = undefined
+  scan.version ??= found.version
   const bySlot = new Map<number, TombstonedCopy[]>()
   for (const copy of found.copies) {
     const slot = slotOf(copy.key)
@@ -127,22 +127,22 @@ export function recordFound(sweep: Sweep, found: UnclaimedListing, nowMs: number
     if (copies === undefined) bySlot.set(slot, [copy])
     else copies.push(copy)
   }
-  const isCovered = (slot: number): boolean => slot >= sweep.fromSlot && slot < (found.next ?? SLOTS)
-  const slots = found.slots ?? [...[...sweep.bySlot.keys()].filter(isCovered), ...bySlot.keys()]
-  const knownBefore = sweep.known.size
-  for (const slot of new Set(slots)) recordSlot(sweep, slot, bySlot.get(slot) ?? [], { nowMs, graceMs })
-  sweep.forgotten.clear()
-  sweep.fromSlot = found.next ?? 0
+  const isCovered = (slot: number): boolean => slot >= scan.fromSlot && slot < (found.next ?? SLOTS)
+  const slots = found.slots ?? [...[...scan.bySlot.keys()].filter(isCovered), ...bySlot.keys()]
+  const knownBefore = scan.known.size
+  for (const slot of new Set(slots)) recordSlot(scan, slot, bySlot.get(slot) ?? [], { nowMs, graceMs })
+  scan.forgotten.clear()
+  scan.fromSlot = found.next ?? 0
   if (found.next !== undefined) {
-    const isMostlyDeferred = sweep.hasDeferred && sweep.known.size - knownBefore < found.copies.length / 2
-    const isThrottled = isMostlyDeferred && sweep.hurried === 0
-    sweep.nextMs = isThrottled ? Math.min(sweep.nextMs, nowMs + BACKLOG_PAGE_MS) : nowMs
+    const isMostlyDeferred = scan.hasDeferred && scan.known.size - knownBefore < found.copies.length / 2
+    const isThrottled = isMostlyDeferred && scan.hurried === 0
+    scan.nextMs = isThrottled ? Math.min(scan.nextMs, nowMs + BACKLOG_PAGE_MS) : nowMs
     return
   }
-  sweep.since = sweep.version ?? 0
-  sweep.version = undefined
-  if (!sweep.missed) sweep.hurried = Math.max(0, sweep.hurried - 1)
-  if (!sweep.missed && !sweep.hasDeferred) sweep.backlogSinceMs = undefined
+  scan.since = scan.version ?? 0
+  scan.version = undefined
+  if (!scan.missed) scan.hurried = Math.max(0, scan.hurried - 1)
+  if (!scan.missed && !scan.hasDeferred) scan.backlogSinceMs = undefined
 }
 
 interface Grace {
@@ -151,22 +151,22 @@ interface Grace {
 }
 
 /** When the grace period of a newly found block began. Undefined if the table has no place for it. */
-function admit(sweep: Sweep, ageMs: number, { nowMs, graceMs }: Grace): number | undefined {
-  const { size } = sweep.known
-  if (size >= WAITING_MAX && sweep.backlogSinceMs === undefined) {
-    sweep.backlogSinceMs = nowMs
-    if (sweep.hurried === 0) sweep.allDueMs = nowMs + graceMs
+function admit(scan: Scan, ageMs: number, { nowMs, graceMs }: Grace): number | undefined {
+  const { size } = scan.known
+  if (size >= WAITING_MAX && scan.backlogSinceMs === undefined) {
+    scan.backlogSinceMs = nowMs
+    if (scan.hurried === 0) scan.allDueMs = nowMs + graceMs
   }
-  const sinceMs = Math.max(nowMs - ageMs, sweep.backlogSinceMs ?? nowMs)
-  if (size >= WAITING_MAX && sweep.hurried === 0 && nowMs < sinceMs + graceMs) sweep.hasDeferred = true
-  else if (size >= LIMITS.endedKnown) sweep.missed = true
+  const sinceMs = Math.max(nowMs - ageMs, scan.backlogSinceMs ?? nowMs)
+  if (size >= WAITING_MAX && scan.hurried === 0 && nowMs < sinceMs + graceMs) scan.hasDeferred = true
+  else if (size >= LIMITS.endedKnown) scan.missed = true
   else return sinceMs
   return undefined
 }
 
 /** Replaces the recorded blocks of a slot. */
-function recordSlot(sweep: Sweep, slot: number, copies: readonly TombstonedCopy[], grace: Grace): void {
-  const { known, bySlot } = sweep
+function recordSlot(scan: Scan, slot: number, copies: readonly TombstonedCopy[], grace: Grace): void {
+  const { known, bySlot } = scan
   const before = bySlot.get(slot)
   if (before !== undefined) {
     const gone = new Set(before)
@@ -175,15 +175,15 @@ function recordSlot(sweep: Sweep, slot: number, copies: readonly TombstonedCopy[
   }
   const keys: BlockKey[] = []
   for (const { key, replicas, claims: listed, forMs } of copies) {
-    if (sweep.forgotten.has(key)) continue
+    if (scan.forgotten.has(key)) continue
     const last = known.get(key)
-    const foundMs = last === undefined ? admit(sweep, forMs, grace) : grace.nowMs
+    const foundMs = last === undefined ? admit(scan, forMs, grace) : grace.nowMs
     if (foundMs === undefined) continue
     // blocks removed together have equal claims, so share one array
-    if (!isUnchanged(sweep.claims, listed)) sweep.claims = listed
-    const { claims } = sweep
+    if (!isUnchanged(scan.claims, listed)) scan.claims = listed
+    const { claims } = scan
     const isSame = last !== undefined && isUnchanged(last.claims, claims)
-    const sinceMs = sweep.hurried > 0 ? Number.NEGATIVE_INFINITY : isSame ? last.sinceMs : foundMs
+    const sinceMs = scan.hurried > 0 ? Number.NEGATIVE_INFINITY : isSame ? last.sinceMs : foundMs
     const one = last?.key ?? key // reuse the string that the map already holds
     known.set(one, {
       key: one,
@@ -200,7 +200,7 @@ function recordSlot(sweep: Sweep, slot: number, copies: readonly TombstonedCopy[
   else bySlot.delete(slot)
 }
 
-export function unclaimedOf({ known }: Sweep, key: BlockKey): UnclaimedBlock | undefined {
+export function unclaimedOf({ known }: Scan, key: BlockKey): UnclaimedBlock | undefined {
   return known.get(key)
 }
 
@@ -224,13 +224,13 @@ export function recordAgreement(
 }
 
 /** Removes a block that was deleted or whose claims changed. */
-export function forgetUnclaimed(sweep: Sweep, key: BlockKey): void {
-  if (sweep.listing !== undefined) sweep.forgotten.add(key)
-  remove(sweep, key)
+export function forgetUnclaimed(scan: Scan, key: BlockKey): void {
+  if (scan.listing !== undefined) scan.forgotten.add(key)
+  remove(scan, key)
 }
 
 /** Returns whether the block was known. */
-function remove({ known, bySlot }: Sweep, key: BlockKey): boolean {
+function remove({ known, bySlot }: Scan, key: BlockKey): boolean {
   if (!known.delete(key)) return false
   const slot = slotOf(key)
   const keys = bySlot.get(slot) as BlockKey[]
@@ -240,7 +240,7 @@ function remove({ known, bySlot }: Sweep, key: BlockKey): boolean {
 }
 
 /** Moves a block to the end of the query order. */
-export function moveToEnd({ known }: Sweep, key: BlockKey): void {
+export function moveToEnd({ known }: Scan, key: BlockKey): void {
   const one = known.get(key)
   if (one === undefined) return
   known.delete(key)
@@ -251,12 +251,12 @@ export function moveToEnd({ known }: Sweep, key: BlockKey): void {
  * Postpones a block that got no quorum. During a backlog the listing pauses, so its claims may be outdated
  * for good. It then makes way for another block, and the next full scan finds it again.
  */
-export function postpone(sweep: Sweep, key: BlockKey): void {
-  if (sweep.backlogSinceMs === undefined) moveToEnd(sweep, key)
-  else if (remove(sweep, key)) sweep[sweep.hurried > 0 ? 'missed' : 'hasDeferred'] = true
+export function postpone(scan: Scan, key: BlockKey): void {
+  if (scan.backlogSinceMs === undefined) moveToEnd(scan, key)
+  else if (remove(scan, key)) scan[scan.hurried > 0 ? 'missed' : 'hasDeferred'] = true
 }
 
 /** All known unclaimed blocks, in query order. */
-export function allUnclaimed({ known }: Sweep): Iterable<UnclaimedBlock> {
+export function allUnclaimed({ known }: Scan): Iterable<UnclaimedBlock> {
   return known.values()
 }

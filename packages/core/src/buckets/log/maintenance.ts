@@ -14,9 +14,9 @@ import { markOf } from './reader.ts'
 import type { Replica } from './replicas.ts'
 import { close, inBackground, type LogState, leaderOf, stopLeading } from './state.ts'
 
-const SWEEP_MS = 250
-/** Healthy logs checked per sweep, on average. A request does not wait for that: it closes a broken log. */
-const LOGS_PER_SWEEP = 32
+const TICK_MS = 250
+/** Healthy logs checked per tick, on average. A request does not wait for that: it closes a broken log. */
+const LOGS_PER_TICK = 32
 /** Head start of each voter over the next, so that closings rarely compete, ms. */
 const STAGGER_MS = 1_000
 /** Time for which a log does without a voter that is online, ms. The next log may fail to reach it too. */
@@ -33,7 +33,7 @@ interface Obsolete {
   readonly delayMs: number
 }
 
-export function* sweepLogs<Ref extends BucketRecord, Changes>(state: State<Ref, Changes>): Task<void> {
+export function* maintainLogs<Ref extends BucketRecord, Changes>(state: State<Ref, Changes>): Task<void> {
   const { runtime, limits, isStopped } = state.ports
   const closing = new Set<string>()
   let sinceMs = new Map<string, number>()
@@ -47,11 +47,11 @@ export function* sweepLogs<Ref extends BucketRecord, Changes>(state: State<Ref, 
       sinceMs.set(log.id, runtime.nowMs() + limits.abandonedMs)
     }
   }
-  for (yield* sleep(runtime, SWEEP_MS); !isStopped(); yield* sleep(runtime, SWEEP_MS)) {
+  for (yield* sleep(runtime, TICK_MS); !isStopped(); yield* sleep(runtime, TICK_MS)) {
     for (const leader of [...state.leaders.values()]) checkpointIfDue(state, leader)
     if (skips-- > 0) continue
     const [nowMs, obsolete] = [runtime.nowMs(), obsoleteLogs(state)]
-    skips = obsolete.length > 0 ? 0 : Math.floor(state.replicas.all.size / LOGS_PER_SWEEP)
+    skips = obsolete.length > 0 ? 0 : Math.floor(state.replicas.all.size / LOGS_PER_TICK)
     sinceMs = new Map(obsolete.map(({ id }) => [id, sinceMs.get(id) ?? nowMs]))
     for (const log of obsolete) {
       const isBusy = closing.size >= CLOSINGS_MAX || closing.has(log.id) || state.transitions.has(log.name)
@@ -135,7 +135,7 @@ export function* endLog<Ref extends BucketRecord, Changes>(
         reserve: false
       })
   } catch (error) {
-    if (isSwapConflict(error)) return // the next sweep finds the other member's fence
+    if (isSwapConflict(error)) return // the next tick finds the other member's fence
     throw error
   }
   if (compareRefs(ref, replica.namedBy) < 0 || markOf(ref)?.id === id) return
