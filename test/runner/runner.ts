@@ -178,7 +178,7 @@ runner('a release runs exactly the files that play a sample, and those that no o
     choose(files, 'release'),
     files.filter(({ path, releaseOnly }) => releaseOnly || isSampled(path))
   )
-  assert.not(choose(files, 'all').some(({ path }) => path === 'test/upgrade/from-0.1.ts'))
+  assert.not(choose(files, 'all').some(({ path }) => path === 'test/upgrade/refusal.ts'))
 })
 
 runner('every fixture is tested', () => {

@@ -33,6 +33,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'placement',
     'seats',
     'refs/rules',
+    'migrations',
     'uplink',
     'transfer',
     'anti-entropy',
@@ -62,7 +63,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'trash',
     'disk'
   ],
-  store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance', 'disks'],
+  store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance', 'migrations', 'disks'],
   node: [
     'api',
     'base',
@@ -82,6 +83,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'fsck',
     'buckets',
     'access',
+    'migrations',
     'routes',
     'in-process'
   ],

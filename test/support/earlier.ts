@@ -4,6 +4,9 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../structure/tree.ts'
 
+/** The commit of `OLDEST_RELEASE`, from which a network upgrades node by node. */
+export const OLDEST_COMMIT = '210c0ced'
+
 const ARCHIVE_BYTES_MAX = 256 * 1024 * 1024
 
 /** The CLI entry point, or the reason why it is unavailable. */

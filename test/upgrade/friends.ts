@@ -1,9 +1,10 @@
 /**
- * A network of friends that 0.5.0 created, upgraded at once and node by node. `a` and `a2` share a phrase, as
- * did the expelled machine that made the backup `laptop`. `a` and `b` each have a backup named `documents`,
- * and `c` stores nothing of its own. Needs the git history and npm.
+ * The network of friends of each release, upgraded at once, and that of the last one also node by node. `a`
+ * and `a2` share a phrase, as did the expelled machine that made the backup `laptop`. `a` and `b` each have a
+ * backup named `documents`, and `c` stores nothing of its own. Needs the git history and npm.
  */
 // limit: 600 s
+// campaign
 // beside others
 import { hash } from 'node:crypto'
 import { mkdtemp, writeFile } from 'node:fs/promises'
@@ -11,7 +12,8 @@ import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../../packages/node/test/support/fsck.ts'
-import { checkOut } from '../support/earlier.ts'
+import { sampleOf } from '../support/campaign.ts'
+import { checkOut, OLDEST_COMMIT } from '../support/earlier.ts'
 import {
   cairn,
   clientOf,
@@ -26,7 +28,6 @@ import {
 } from '../support/nodes.ts'
 import { type Content, contentOf, secretsOf, startHomes, unpackRelease } from '../support/released.ts'
 
-const COMMIT = '0c7e2c9b'
 const MACHINES = ['a', 'b', 'a2', 'c'] as const
 const HEAL_MS = 90_000
 
@@ -36,8 +37,8 @@ interface Friends {
   contents: Map<string, Content>
 }
 
-async function startFriends(world: World, options: StartOptions = {}): Promise<Friends> {
-  const { contents } = await unpackRelease(world, `${COMMIT}-friends`)
+async function startFriends(world: World, commit: string, options: StartOptions = {}): Promise<Friends> {
+  const { contents } = await unpackRelease(world, `${commit}-friends`)
   assert.is(contents.size, 6)
   await startHomes(world, 'homes', MACHINES, options)
   return { world, contents }
@@ -82,26 +83,27 @@ async function assertHealthy(world: World): Promise<void> {
 
 const upgrade = suite('upgrade of a network of friends')
 
-upgrade(
-  `${COMMIT}: every person reads and updates their names, and the loss of a machine loses nothing`,
-  withNodes(async (world) => {
-    const friends = await startFriends(world)
-    await readAll(friends)
-    await update(friends, 'a', 'backup', 'laptop')
-    await update(friends, 'a', 'put', 'photos')
-    for (const machine of ['a', 'b']) await update(friends, machine, 'backup', 'documents')
-    await assertHealthy(world)
-    await kill([nodeOf(world, 'a')])
-    await readAll(friends, (machine) => (machine === 'a' ? 'a2' : machine))
-  })
-)
+for (const commit of sampleOf(['210c0ced'], ['0c7e2c9b', '210c0ced']))
+  upgrade(
+    `${commit}: every person reads and updates their names, and the loss of a machine loses nothing`,
+    withNodes(async (world) => {
+      const friends = await startFriends(world, commit)
+      await readAll(friends)
+      await update(friends, 'a', 'backup', 'laptop')
+      await update(friends, 'a', 'put', 'photos')
+      for (const machine of ['a', 'b']) await update(friends, machine, 'backup', 'documents')
+      await assertHealthy(world)
+      await kill([nodeOf(world, 'a')])
+      await readAll(friends, (machine) => (machine === 'a' ? 'a2' : machine))
+    })
+  )
 
 upgrade(
-  `${COMMIT}, node by node: backups succeed and everything is readable after each step`,
+  `${OLDEST_COMMIT}, node by node: backups succeed and everything is readable after each step`,
   withNodes(async (world) => {
-    const earlier = checkOut(COMMIT, join(world.folder, 'earlier'))
+    const earlier = checkOut(OLDEST_COMMIT, join(world.folder, 'earlier'))
     if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
-    const friends = await startFriends(world, earlier)
+    const friends = await startFriends(world, OLDEST_COMMIT, earlier)
     for (const machine of MACHINES) {
       const node = nodeOf(world, machine)
       await (machine === 'b' ? kill : stop)([node])

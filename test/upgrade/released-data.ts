@@ -192,7 +192,7 @@ if (sampleOf(false, true))
     })
   )
 
-for (const commit of sampleOf(['0c7e2c9b'], ['77e0b0e4', 'f15954a6', '0c7e2c9b']))
+for (const commit of sampleOf(['210c0ced'], ['77e0b0e4', 'f15954a6', '0c7e2c9b', '210c0ced']))
   released(
     `${commit}: the same with compressed backups, a trash entry, a token, and a log that was open at a kill`,
     withNodes(async (world) => {

@@ -11,7 +11,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../../packages/node/test/support/fsck.ts'
-import { checkOut } from '../support/earlier.ts'
+import { checkOut, OLDEST_COMMIT } from '../support/earlier.ts'
 import { eventually } from '../support/eventually.ts'
 import {
   cairn,
@@ -25,7 +25,6 @@ import {
   withNodes
 } from '../support/nodes.ts'
 
-const LAST_RELEASE = '0c7e2c9b'
 const MACHINES = 5
 const FILE_BYTES = 300_000
 const WAIT_MS = 120_000
@@ -99,7 +98,7 @@ async function formNetwork(world: World, main: string, founding: readonly string
 }
 
 async function upgradeAroundSleeper(world: World, founding: readonly string[]): Promise<void> {
-  const earlier = checkOut(LAST_RELEASE, join(world.folder, 'earlier'))
+  const earlier = checkOut(OLDEST_COMMIT, join(world.folder, 'earlier'))
   if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
   const owners = await formNetwork(world, earlier.main, founding)
   const [sleeper, awake] = [owners.at(-1) as Owner, owners.slice(0, -1)]

@@ -316,8 +316,6 @@ export interface NodeStatus extends Safety {
   isExcluded?: true | undefined
   /** Why the node deletes no block at present, as after an upgrade. */
   collectionPause?: string | undefined
-  /** Absent unless nodes join by invite, and up to release 0.3.0. */
-  protocol?: ProtocolStatus | undefined
   /** In a public network: whether the copies on this node count. */
   seat?: SeatProspect | undefined
   /** Where each person owns their data: how much this node's user may store. */
@@ -605,13 +603,4 @@ export interface Promoted {
     /** Updates that were started but are not known to be acknowledged. */
     begun: number
   }
-}
-
-/** The protocol level of a private network. Level 4 is that of release 0.4.0. */
-export interface ProtocolStatus {
-  level: number
-  /** The highest level of the answering node. */
-  supported: number
-  /** The nodes that keep `level` below `supported`. Only a node of 0.4.0 reports any. */
-  heldBackBy: { id: string; name: string; reason: string }[]
 }

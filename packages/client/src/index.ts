@@ -139,7 +139,6 @@ export type {
   ProofCount,
   ProofProgress,
   ProofResult,
-  ProtocolStatus,
   RenewedOwner,
   Safety,
   ScrubProgress,

@@ -118,6 +118,7 @@ export { commitClientTree, commitCreation, commitRemoval, NO_VERSION } from './b
 export { TRASH_LIFETIME_MS, TRASH_LIFETIME_MS_MAX, trashVerdict } from './buckets/trash-expiry.ts'
 export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
+export { INLINE_HANDOFF_MS, type LoggedBlock } from './claims/logged-block.ts'
 export { deriveOmittedHashes, omitDerivableHashes } from './claims/multiproof.ts'
 export * from './claims/range-sums.ts'
 export * from './claims/receipt.ts'
@@ -213,7 +214,6 @@ export {
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'
 export { pathTo } from './membership/path-search.ts'
-export { LEVEL_MAX, LEVEL_MIN, levelOfVersion } from './membership/protocol-level.ts'
 export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
 export { shortestRoundTripMs } from './membership/round-trips.ts'
 export { dialRoutes, observersOf, onlineRelaysOf, relayTo } from './membership/routes.ts'
@@ -230,6 +230,8 @@ export type {
 } from './membership/state.ts'
 export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
+export { isSupportedVersion, OLDEST_RELEASE, releaseOf, versionToGossip } from './membership/version.ts'
+export { INLINE_MARK, isInline } from './migrations/inline-records.ts'
 export {
   type KeptMirror,
   MIRROR_LAG_MS,
@@ -263,7 +265,6 @@ export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { canVote, catchingUp } from './refs/eligibility.ts'
 export { SKEW_MARGIN_MS } from './refs/expiry.ts'
-export { withFeatures, withoutFeatures } from './refs/features.ts'
 export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
@@ -387,12 +388,6 @@ export {
   withTrailingHorizon
 } from './refs/rules/horizon.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
-export {
-  INLINE_HANDOFF_MS,
-  INLINE_MARK,
-  isInline,
-  type LoggedBlock
-} from './refs/rules/inline.ts'
 export { LOG_MARK, type LogMark, leavesLogIntact, logMarkOf } from './refs/rules/log-mark.ts'
 export * from './refs/rules/name.ts'
 export {

@@ -10,7 +10,6 @@ import type { PeerId } from './base/block.ts'
 import { DATA_LIMITS as LIMITS } from './base/limits.ts'
 import { onGcMessage } from './gc/gc.ts'
 import { isOnline } from './membership/member.ts'
-import { LEVEL_REPLY } from './membership/protocol-level.ts'
 import { ownMember } from './membership/state.ts'
 import { step as membershipStep } from './membership/swim.ts'
 import { onDirectoryMessage, shareDirectory } from './mirrors/discovery.ts'
@@ -46,9 +45,6 @@ export function receive(
   if (isGossip(message)) {
     return membershipStep(core.membership, { type: 'message', from, message }, nowMs)
   }
-  // A node that is joining asks before gossip has made it a member.
-  if (message.type === 'level')
-    return message.wantsReply ? [{ type: 'send', to: from, message: LEVEL_REPLY }] : []
   if (!admit(core, from, message, nowMs)) return []
   if (isSeat(message)) {
     return core.rounds === undefined ? [] : onSeatMessage(core.rounds, from, message, dataMs)

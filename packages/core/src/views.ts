@@ -14,11 +14,11 @@ import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
+import { hasFingerprintSums } from './membership/version.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorContext } from './mirrors/mirrors.ts'
 import { isAsleep, isPeerOnline, onlineMembers } from './placement/holders.ts'
 import { eligibilityFor } from './refs/eligibility.ts'
-import { hasFeature } from './refs/features.ts'
 import { restoreDowntime, withDowntime } from './refs/friends.ts'
 import { restoreRoster, withRoster } from './refs/roster.ts'
 import { logMarkOf } from './refs/rules/log-mark.ts'
@@ -264,5 +264,5 @@ export function restorePersisted(
 /** Applies a member's record to the fingerprint scheme. */
 export function updateScheme(reconciler: Reconciler, { id, state, version }: Member): CompareAction[] {
   const counts = isOnline(state) || id === reconciler.self
-  return setSortedOnly(reconciler, id, counts && !hasFeature(version, 'fingerprint-sums'))
+  return setSortedOnly(reconciler, id, counts && !hasFingerprintSums(version))
 }

@@ -11,7 +11,6 @@ import type { GcMessage } from './gc/gc.ts'
 import { COLLECT_MESSAGES } from './gc/messages.ts'
 import { TRIM_MESSAGES } from './gc/trim.ts'
 import { GOSSIP_CASES, GOSSIP_TAGS, type Gossip } from './membership/messages.ts'
-import { LEVEL_MESSAGES, type LevelMessage } from './membership/protocol-level.ts'
 import { HEAT_MESSAGES, type HeatMessage, MIRROR_MESSAGES, type MirrorMessage } from './mirrors/discovery.ts'
 import { REF_MESSAGES, type RefMessage } from './refs/messages.ts'
 import { AT_RISK_MESSAGES, type AtRiskMessage } from './safety/at-risk.ts'
@@ -19,11 +18,7 @@ import { SCRUB_MESSAGES, type ScrubMessage } from './safety/scrub.ts'
 import { SURVEY_MESSAGES, type SurveyMessage } from './safety/survey.ts'
 import { SEAT_MESSAGES, type SeatMessage } from './seats/messages.ts'
 
-/**
- * The peer protocol version, which must be equal at both ends.
- * 2: anti-entropy reports only differences, repairs are pulled, and surveys count by replicas.
- * 3: tombstones are compared only if a block has no live claim, and are sent with their age.
- */
+/** The peer protocol version, which must be equal at both ends. */
 export const PROTOCOL_VERSION = 3
 /** Maximum size of an encoded message. */
 export const MESSAGE_BYTES_MAX = 64 * 1024
@@ -42,7 +37,7 @@ export type CopyMessage = Tagged<typeof COPY_MESSAGES>
 export type Message =
   | (Gossip | CompareMessage | SurveyMessage | AtRiskMessage | CopyMessage)
   | (GcMessage | RefMessage | AuditMessage | ScrubMessage | MirrorMessage | HeatMessage)
-  | (SeatMessage | LevelMessage)
+  | SeatMessage
 
 const GC_MESSAGES = { ...TRIM_MESSAGES, ...CLAIM_SYNC_MESSAGES, ...COLLECT_MESSAGES }
 
@@ -57,8 +52,8 @@ const MESSAGES = {
   ...MIRROR_MESSAGES,
   ...HEAT_MESSAGES,
   ...AT_RISK_MESSAGES,
-  ...SEAT_MESSAGES,
-  ...LEVEL_MESSAGES
+  ...SEAT_MESSAGES
+  // Tag 200 is retired.
 }
 const messageCodec = union(
   { ...GOSSIP_CASES, ...MESSAGES },

@@ -22,15 +22,6 @@ hearing('ignores data messages from anyone but a live member', () => {
   assert.is(one.reconciler.peers.size, 0)
 })
 
-hearing('tells a node of 0.4.0 that asks the protocol level, also before it is a member', () => {
-  const request = { type: 'level', level: 3, roster: 'ab'.repeat(32), wantsReply: true } as const
-  const reply = { type: 'level', level: 4, roster: '00'.repeat(32), wantsReply: false } as const
-  const replies = (message: Message) =>
-    receive(newCore(), 1, message).filter((action) => action.type === 'send')
-  assert.equal(replies(request), [{ type: 'send', to: peer(1), message: reply }])
-  assert.equal(replies(reply), [])
-})
-
 hearing('rate-limits requests per member and second', () => {
   const one = newCore()
   meet(one, 1)

@@ -99,7 +99,6 @@ const refMessages = {
     items: some(fc.record({ id: hex(32), digest: hex(8) })),
     last: fc.boolean()
   }),
-  level: fc.record({ level: fc.nat(255), roster: hex(32), wantsReply: fc.boolean() }),
   'ref-ranges': fc.record({ digests: some(hex(8)) }),
   'ref-range-list': fc.record({
     ranges: some(varint),

@@ -6,11 +6,10 @@ import {
   type Crypto,
   decodeMessage,
   isGossip,
-  LEVEL_MIN,
-  levelOfVersion,
+  isSupportedVersion,
   type Message,
   type PeerId,
-  withoutFeatures
+  releaseOf
 } from '@cairn/core'
 import { throttleLog } from './base/log-throttle.ts'
 import type { Startup } from './base/startup.ts'
@@ -86,17 +85,14 @@ export function transportEvents(to: {
   }
 }
 
-/** Refuses an outdated peer whose handshake did not show its release. @throws CairnError WRONG_VERSION */
+/** Refuses a peer whose gossiped version is too old. @throws CairnError WRONG_VERSION */
 function checkVersion(from: PeerId, message: Message, core: Core | undefined): void {
   const reports = message.type === 'entries' ? message.entries : 'rumours' in message ? message.rumours : []
   const [reported] = reports.flatMap((one) => ('member' in one && one.member.id === from ? one.member : []))
-  // A peer that others have introduced need not introduce itself. Its gossip may announce an upgrade, and
-  // where nodes join by invite, so has its handshake.
-  const isAnnounced = isGossip(message) || core?.roster !== undefined
-  const known = isAnnounced ? undefined : core?.membership.table.known.get(from)
+  // A peer that others have introduced need not introduce itself. But its gossip may announce an upgrade.
+  const known = isGossip(message) ? undefined : core?.membership.table.known.get(from)
   const version = reported?.version ?? (known?.member.state === 'alive' ? known.member.version : undefined)
-  if (version !== undefined && levelOfVersion(version) < LEVEL_MIN)
-    throw outdatedPeer(from, withoutFeatures(version))
+  if (version !== undefined && !isSupportedVersion(version)) throw outdatedPeer(from, releaseOf(version))
 }
 
 function decoded(from: PeerId, bytes: Uint8Array, warn: (text: string) => void): Message | undefined {

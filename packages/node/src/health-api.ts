@@ -1,6 +1,6 @@
 /** The part of `CairnNode` for the status, the checks and garbage collection. */
 import { keyOf, type ScrubStatus } from '@cairn/blocks'
-import { LEVEL_MAX, leaseHereMs, members, seatHere } from '@cairn/core'
+import { leaseHereMs, members, seatHere } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { forgetNode } from './admin/forget.ts'
 import type { CairnNode } from './api/node.ts'
@@ -83,7 +83,6 @@ export function healthApi(
         damage: shell.damage.status(),
         connection: connectivityOf(shell),
         forecast: safety.forecast(),
-        protocol: core.roster && { level: LEVEL_MAX, supported: LEVEL_MAX, heldBackBy: [] },
         leaseMs: leaseHereMs(core),
         ...(clockProblem && { clockProblem }),
         ...(measured && { seat: seatHere(core), ...measured })

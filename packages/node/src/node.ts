@@ -58,6 +58,7 @@ import {
 } from './home/startup-settings.ts'
 import { openUploadRate } from './home/upload-rate.ts'
 import { openLockFile } from './locks/lock-file.ts'
+import { batchesOfOldTable } from './migrations/inventory-table.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { openSiblings } from './names/sibling-keys.ts'
 import type { BulkServer } from './net/bulk-server.ts'
@@ -278,7 +279,7 @@ async function start(
 
   const warn = (text: string) => (running.value === undefined ? notices.push(text) : log('warn', text))
   const sleepSettings = { maxOfflineMs: maxOfflineMsOf(settings, network), isIntact: disk.isIntact }
-  const sleepFiles = await openSleepFiles(home.path, sleepSettings, warn)
+  const sleepFiles = await openSleepFiles(home.path, sleepSettings, warn, batchesOfOldTable)
   ending.add(() => withinLimit(sleepFiles.table.close()))
   const lockOptions = { home: home.path, self: home.identity.id, network: network.id, crypto, warn }
   const { latestLoss } = disk.losses.history

@@ -1,25 +1,30 @@
-import { CairnError } from '@cairn/core'
-import { suite } from 'uvu'
-import * as assert from 'uvu/assert'
-import { createStartup } from '../src/base/startup.ts'
-import { transportEvents } from '../src/events.ts'
-import { createDiscoveredPeers } from '../src/net/joining.ts'
+/** The refusal of a peer by the version in its gossip. `test/upgrade` has it with a real old node. */
+import { TESTNET_RULES } from '@cairn/core'
+import { test } from 'uvu'
+import { eventsOf, eventually, openNodes, shellOf } from './support/nodes.ts'
+import { scoped } from './support/scope.ts'
 
-const events = suite('events')
+const NETWORKS = {
+  private: {},
+  friends: { personal: true },
+  open: { open: true },
+  public: { open: true, replicas: 1, rules: TESTNET_RULES }
+}
+const REFUSAL = /it runs cairn 0\.5\.1, and this node works only with 0\.6\.0 and later\. Stop all nodes/
 
-events('a peer that was refused is named once in the warning', () => {
-  const output: string[] = []
-  const { rejected } = transportEvents({
-    dispatch: () => assert.unreachable(),
-    log: (_level, text) => void output.push(text),
-    retain: () => assert.unreachable(),
-    found: createDiscoveredPeers(),
-    crypto: { verify: () => true },
-    running: createStartup()
-  })
-  rejected('12D3one', new CairnError('UNREACHABLE', '12D3one closed the connection at once'))
-  rejected('12D3two', new CairnError('BAD_MESSAGE', 'no message of this protocol'))
-  assert.equal(output, ['12D3one closed the connection at once', '12D3two: no message of this protocol'])
-})
+for (const [kind, create] of Object.entries(NETWORKS))
+  test(
+    `a node of 0.5.1 is refused with the upgrade step: ${kind}`,
+    scoped(async (use) => {
+      const net = use(await openNodes(1, { create, local: true }))
+      const [current, old] = [net.at(0), await net.add({ local: true })]
+      await net.gathered()
+      const events = eventsOf(current)
+      shellOf(old).dispatch({ type: 'describe', metadata: { version: '0.5.1+drnxivgbfhplz4' } })
+      await eventually(async () => REFUSAL.test(JSON.stringify(events)), 'the refusal is logged')
+      const isAlive = () => current.peers().find(({ id }) => id === old.id)?.state === 'alive'
+      await eventually(async () => !isAlive(), 'the old node no longer counts as online')
+    })
+  )
 
-events.run()
+test.run()

@@ -22,7 +22,6 @@ friends(
     const more = [...shellOf(among.at(0)).rpcHandlers.keys()].filter((subject) => !rpcHandlers.has(subject))
     assert.equal(more.filter((subject) => !/ledger/.test(subject)).sort(), [
       'attendance',
-      'charged-owners',
       'charged-owners-2',
       'end-leak',
       'fsck-look-up',

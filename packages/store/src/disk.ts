@@ -55,11 +55,12 @@ import {
 } from './disks/volume.ts'
 import { Background, COMPACT_BYTES_PER_SECOND, type ScrubOptions } from './maintenance/background.ts'
 import { reclaimableBytesOf } from './maintenance/compact.ts'
-import { Conversion } from './maintenance/conversion.ts'
 import { DELETE_OPS, deleteOrphans } from './maintenance/orphans.ts'
 import { inUsePath, type Recovered, rebuildFlagPath } from './maintenance/recover.ts'
 import type { ScrubReport } from './maintenance/scrub.ts'
 import { unite } from './memory/ledger.ts'
+import { convertClaims } from './migrations/claim-conversion.ts'
+import { Conversion } from './migrations/index-conversion.ts'
 import type { Files } from './segments/files.ts'
 import type { FreeSpace } from './segments/free-space.ts'
 import { adopt, type Identity, type OpenedIdentity, writeIdentity } from './segments/identity.ts'
@@ -148,7 +149,7 @@ export class DiskStore implements Volume {
     this.#background = new Background({
       ...parts,
       nowMs: Date.now,
-      unsignedOwner,
+      migrateOne: (context) => convertClaims(context, unsignedOwner()),
       onSaved,
       onError: (error) => onError(this.#noticed(error)),
       onGone: (error) => {

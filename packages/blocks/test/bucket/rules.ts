@@ -377,4 +377,10 @@ rules('a count in steps is exact although writes continue, and a quota waits for
   await fc.assert(check, RUNS)
 })
 
+rules('settings with a Deny have a format version that readers of version 1 refuse', () => {
+  const versionOf = (Effect: string) =>
+    encodeSettings({ policy: JSON.stringify({ Statement: { Effect } }) }, 0).metadata?.version
+  assert.equal(['Allow', 'Deny'].map(versionOf), ['1', '3'])
+})
+
 rules.run()

@@ -178,7 +178,6 @@ function networkText(out: Output, seen: NodeStatus, findings: Findings): string 
     safetyText(out, seen, findings),
     ...findings.lostFiles.flatMap(lostFileSummary),
     `  nodes    ${seen.alive} alive${seen.members > seen.alive ? ` of ${seen.members}` : ''}`,
-    ...protocolLines(seen),
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
     ...connectionLines(seen),
     ...clockLines(seen),
@@ -197,15 +196,6 @@ function networkText(out: Output, seen: NodeStatus, findings: Findings): string 
 function walkText({ walkedMs }: NodeStatus, nowMs: number): string {
   if (walkedMs === undefined) return 'the first background check of all names has not ended yet'
   return `the last background check of all names ended ${duration(Math.max(0, nowMs - walkedMs))} ago`
-}
-
-function protocolLines({ protocol }: NodeStatus): string[] {
-  if (protocol === undefined) return []
-  const { level, supported, heldBackBy } = protocol
-  return [
-    `  protocol level ${level}${heldBackBy.length > 0 ? `; level ${supported} is held back by` : ''}`,
-    ...heldBackBy.map(({ name, reason }) => `           ${safe(name)} (${safe(reason)})`)
-  ]
 }
 
 function clockLines({ clockProblem }: NodeStatus): string[] {

@@ -13,8 +13,6 @@ export interface NetworkChoices {
   /** Anyone may join. Otherwise a node needs an invite, is listed on the roster, and can be expelled. */
   readonly open: boolean
   readonly personal?: boolean | undefined
-  /** A node of 0.4.0 reports a public network by these alone. */
-  readonly rules?: object | undefined
 }
 
 export type NetworkKind = 'private' | 'open' | 'friends' | 'public'
@@ -23,8 +21,8 @@ export type NetworkKind = 'private' | 'open' | 'friends' | 'public'
  * Whether each person owns their data and trusts no other. Content is then encrypted by default, the recovery
  * phrase carries the ownership, and quotas apply.
  */
-export function isPersonal({ personal, rules }: NetworkChoices): boolean {
-  return personal === true || rules !== undefined
+export function isPersonal({ personal }: NetworkChoices): boolean {
+  return personal === true
 }
 
 /** Whether all nodes have one owner, and share names, credentials and settings. */

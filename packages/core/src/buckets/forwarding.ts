@@ -34,9 +34,9 @@ export interface BatchTransport<Request> {
     commitMs(peer: PeerId): Task<number | undefined>
     /**
      * Sends a request that the node answers at once, without the padding. Returns the time of its arrival on
-     * that node's monotonic clock, which 0.4.0 does not report.
+     * that node's monotonic clock.
      */
-    echo(peer: PeerId, paddingBytes: number): Task<number | undefined> | Task<void>
+    echo(peer: PeerId, paddingBytes: number): Task<number>
   }
 }
 

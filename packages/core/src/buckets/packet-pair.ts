@@ -4,7 +4,7 @@
  * padding takes on the line. The peer's clock measures it, because a full downlink bunches the replies.
  */
 import type { PeerId } from '../base/block.ts'
-import { type Runtime, startTask, type Task } from '../base/task.ts'
+import { startTask, type Task } from '../base/task.ts'
 
 /** It fits into TCP's initial window, bytes. */
 const PADDING_BYTES = 12_000
@@ -13,10 +13,10 @@ const PAIRS = 3
 /** On a new connection, TCP's pacing spreads the padding over this share of a round trip. */
 const PACING_SHARE = 1 / 3
 
-export interface PairPorts extends Pick<Runtime, 'nowMs'> {
+export interface PairPorts {
   shortestMs(peer: PeerId): number
-  /** Returns the time of the arrival as a number, if the peer reports it. */
-  echo(peer: PeerId, paddingBytes: number): Task<unknown>
+  /** Returns the time of the arrival on the peer's clock. */
+  echo(peer: PeerId, paddingBytes: number): Task<number>
 }
 
 /** The best rate to any peer, because a downlink may be the slower. Infinite if none shows a limit. */
@@ -31,17 +31,13 @@ export function* probeBytesPerMs(ports: PairPorts, peers: readonly PeerId[]): Ta
   return PADDING_BYTES / leastMs
 }
 
-function* gapMs({ echo, nowMs, shortestMs }: PairPorts, peer: PeerId): Task<number> {
-  let first: { repliedMs: number; arrivedMs: unknown } | undefined
-  const onFirst = (arrivedMs: unknown): void => {
-    first = { repliedMs: nowMs(), arrivedMs }
+function* gapMs({ echo, shortestMs }: PairPorts, peer: PeerId): Task<number> {
+  let firstMs: number | undefined
+  const onFirst = (arrivedMs: number): void => {
+    firstMs = arrivedMs
   }
   startTask(echo(peer, 0), onFirst, () => {})
-  const arrivedMs = yield* echo(peer, PADDING_BYTES)
-  if (first === undefined) return 0 // without its reply, the pair shows no gap
-  const elapsedMs =
-    typeof arrivedMs === 'number' && typeof first.arrivedMs === 'number'
-      ? arrivedMs - first.arrivedMs
-      : nowMs() - first.repliedMs
-  return Math.max(0, elapsedMs - PACING_SHARE * shortestMs(peer))
+  const secondMs = yield* echo(peer, PADDING_BYTES)
+  if (firstMs === undefined) return 0 // without its reply, the pair shows no gap
+  return Math.max(0, secondMs - firstMs - PACING_SHARE * shortestMs(peer))
 }

@@ -111,7 +111,7 @@ export function* commitRemoval<Ref extends BucketRecord, Update>(
 
 export interface ClientTree<Ref, Update> {
   readonly id: string
-  /** The only version to which it applies. Clients of 0.1.0 omit it. */
+  /** The only version to which it applies. Without it, the root decides. */
   readonly base: RefVersion | undefined
   /** An earlier attempt to send it failed, and may have been applied. */
   readonly resent: boolean

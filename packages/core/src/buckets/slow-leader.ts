@@ -63,7 +63,7 @@ export function createSlownessCheck(
       })
     })
   function* commitMs(): Task<number> {
-    if (timing !== undefined && nowMs() >= probed.untilMs) yield* probe({ ...view, ...timing, nowMs })
+    if (timing !== undefined && nowMs() >= probed.untilMs) yield* probe({ ...view, ...timing })
     return view.commitMs(probed.bytesPerMs)
   }
   function compare(ask: NonNullable<typeof timing>['commitMs'], ownMs: number): void {

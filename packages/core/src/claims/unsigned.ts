@@ -1,7 +1,7 @@
 /**
  * Claims of version 2, which have no signature. In a private network every member has the key of the claims'
  * owner, and only members can connect, so a signature proves nothing. The encoding names the claimant by kind
- * and id rather than by their hash, so any member can sign the claim again for a node of an earlier release.
+ * and id rather than by their hash, so that any member can read which name or upload has made the claim.
  */
 import type { PeerId } from '../base/block.ts'
 import { bool, decode, encode, hex, oneOf, struct, u8, varint } from '../base/codec.ts'

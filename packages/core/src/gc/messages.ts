@@ -17,7 +17,7 @@ const groupCodec = struct({
 })
 
 export const COLLECT_MESSAGES = {
-  // Tags 53 and 54 were those of 0.2.0's unbatched query.
+  // Tags 53 and 54 are retired.
   /**
    * Reports that all claims known to the sender are tombstones, and asks whether the receiver's match. For
    * collected blocks, `forS` is the tombstones' age in seconds, which a holder that lacks them adopts.

@@ -201,7 +201,7 @@ export function learnStatement(
 
 /**
  * An unlock names the serial that follows the last lock which it ends, and no lock has that serial. The timer
- * of release 0.6.0, which trusts one clock, names the serial of the successor instead.
+ * of `OLDEST_RELEASE`, which trusts one clock, names the serial of the successor instead.
  */
 function isByOneClock({ locks }: LockChain, { belowSerial }: Unlock): boolean {
   return locks.some(({ lock }) => lock.serial === belowSerial)

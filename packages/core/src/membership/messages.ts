@@ -65,7 +65,7 @@ export type Gossip =
   /** Requests a dial-back to the sender's advertised addresses. The reply is `observed` or `dialled`. */
   | { type: 'dial-me' }
   | { type: 'dialled'; reached: boolean }
-  /** Since 0.4.0. `host` is where the receiver's connection comes from. */
+  /** `host` is where the receiver's connection comes from. */
   | { type: 'observed'; reached: boolean; host: string }
 
 export const entryCodec: Codec<TableEntry> = struct({

@@ -58,7 +58,7 @@ export interface AntiEntropy extends Listings, Comparisons {
 }
 
 export function createAntiEntropy(nowMs: number): AntiEntropy {
-  const listings = { listings: new Map(), verified: new Map(), accepting: new Set<PeerId>() }
+  const listings = { listings: new Map(), verified: new Map() }
   const none = { handovers: new Map(), ...listings, ...createComparisons() }
   const quiet = { table: -1, view: -1, rounds: 0 }
   return {

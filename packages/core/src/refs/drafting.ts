@@ -1,12 +1,12 @@
 /** The draft of a ref's next record, with its voters, from what a quorum read has found. */
 import type { PeerId } from '../base/block.ts'
+import { isInline } from '../migrations/inline-records.ts'
 import { firstConfiguration, nextConfiguration } from './configuration.ts'
 import { draftDirectory, isRosterInForce } from './directory.ts'
 import { catchingUp } from './eligibility.ts'
 import { friendsConfiguration, friendsView, isSignedByNode } from './friends.ts'
 import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { isInline } from './rules/inline.ts'
 import { hasPinMark } from './rules/record.ts'
 import { unwantedChanges, withoutUncommitted } from './rules/withdrawal.ts'
 import type { RefContext, Refs } from './state.ts'

@@ -139,7 +139,7 @@ export function friendsConfiguration(
 
 /**
  * Whether a ref of this node needs other voters, and has the quorum to get them. That includes every ref
- * whose voters a release up to 0.5.0 has chosen by placement alone.
+ * whose voters were chosen by placement alone.
  */
 export function needsFriendsConfiguration(
   view: FriendsView,

@@ -16,7 +16,6 @@ import { evictOldest } from '../base/lru.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import { idsOf, type ListingIndex, pendingOf } from './listing-index.ts'
 import {
-  ACCEPTS_KNOWN,
   CURRENT_ONLY,
   hasFlag,
   isAbstention,
@@ -33,8 +32,6 @@ import type { Eligibility } from './voter-state.ts'
 /** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
 const LIST_MS = 2_000
-/** Peers of which it is remembered that they accept `ref-list-others`. */
-const ACCEPTING_MAX = 1_024
 /**
  * Time after which no further page is requested where peers are not trusted, ms. One that never stops would
  * otherwise hold up every listing. An honest node sends its 100,000 names in less.
@@ -80,9 +77,8 @@ interface Listing {
   readonly owner: PeerId | undefined
   readonly currentOnly: boolean
   readonly records: Map<string, ListedRef & Omit<Listed, 'id' | 'owner'>>
-  /** The local records that a request names, by id, and the nodes that get such a request. */
+  /** The local records that a request names, by id. */
   readonly known: Map<string, string>
-  readonly informed: Set<PeerId>
   readonly waiting: Map<PeerId, number>
   /** The pages of each node since the last tick, and the cursor of a request that waits for the next. */
   readonly bursts: Map<PeerId, { pages: number; after: string | undefined }>
@@ -105,8 +101,6 @@ export interface Listings {
   readonly listings: Map<number, Listing>
   /** Listed records that were verified as committed, by hash. The oldest is evicted first. */
   readonly verified: Map<string, Listed>
-  /** The peers that accept `ref-list-others`. */
-  readonly accepting: Set<PeerId>
 }
 
 export interface ListContext {
@@ -141,7 +135,6 @@ export function startListing(
     currentOnly,
     records: new Map(),
     known: new Map(),
-    informed: new Set(),
     waiting: new Map(),
     bursts: new Map(),
     self: table.self,
@@ -162,7 +155,6 @@ export function startListing(
   if (listing.silent.length === others.length) return [listingResult(listing, context)]
   if (currentOnly && listing.records.size > 0 && listing.records.size <= REF_PAGE) {
     for (const [id, { record }] of listing.records) listing.known.set(id, shortHashOf(record as RefRecord))
-    for (const peer of others) if (state.accepting.has(peer)) listing.informed.add(peer)
   }
   const token = state.nextToken++
   state.listings.set(token, listing)
@@ -206,7 +198,7 @@ function listingResult(listing: Listing, context: ListContext): ListAction {
 }
 
 function requestPage(
-  { owner, currentOnly, known, informed, waiting, toCheck }: Listing,
+  { owner, currentOnly, known, waiting, toCheck }: Listing,
   { nowMs, slackMs = 0 }: ListContext,
   to: PeerId,
   { token, after }: { token: number; after: string | undefined }
@@ -215,7 +207,7 @@ function requestPage(
   const ids = toCheck?.get(to)?.slice(0, REF_PAGE)
   if (ids !== undefined) return { type: 'send', to, message: { type: 'ref-list-removals', token, ids } }
   const request = { token: currentOnly ? token + CURRENT_ONLY : token, owner, after }
-  if (!informed.has(to)) return { type: 'send', to, message: { type: 'ref-list', ...request } }
+  if (known.size === 0) return { type: 'send', to, message: { type: 'ref-list', ...request } }
   const items = [...known].flatMap(([id, digest]) => (id > (after ?? '') ? { id, digest } : []))
   return { type: 'send', to, message: { type: 'ref-list-others', ...request, known: items } }
 }
@@ -230,7 +222,6 @@ export function listingsTick(state: Listings, table: RefTable, context: ListCont
     listing.bursts.clear()
     if ([...listing.waiting.values()].some((untilMs) => untilMs > nowMs)) continue
     listing.silent.push(...listing.waiting.keys())
-    for (const peer of listing.waiting.keys()) state.accepting.delete(peer) // it may have been downgraded
     listing.waiting.clear()
     actions.push(...endPhase(state, table, context, token))
   }
@@ -246,8 +237,7 @@ function endPhase(state: Listings, table: RefTable, context: ListContext, token:
   const omitting = [...listing.omitting].filter(([peer]) => !listing.silent.includes(peer))
   const current = omitting.length === 0 ? [] : idsToCheck(state, table, listing)
   for (const [peer, listed] of omitting) {
-    const isCovered = (id: string) => listing.informed.has(peer) && listing.known.has(id)
-    const ids = current.filter((id) => !listed.has(id) && !isCovered(id))
+    const ids = current.filter((id) => !listed.has(id) && !listing.known.has(id))
     if (ids.length > 0) listing.toCheck.set(peer, ids)
     else listing.responders.push(peer)
   }
@@ -279,7 +269,6 @@ export function onListed(
   const listing = state.listings.get(token)
   if (listing === undefined || !listing.waiting.has(from)) return []
   if (isAbstention(page.token)) listing.abstained.add(from)
-  if (hasFlag(page.token, ACCEPTS_KNOWN)) evictOldest(state.accepting.add(from), ACCEPTING_MAX)
   if (hasFlag(page.token, REMOVALS_OMITTED) && !listing.omitting.has(from))
     listing.omitting.set(from, new Set())
   for (const known of page.records) {

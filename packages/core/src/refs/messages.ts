@@ -72,7 +72,6 @@ export const REF_MESSAGES = {
   'ref-range-list': tagged(117, { ranges: list(varint, REF_RANGES), items }),
   'ref-next': tagged(89, { after: id }),
   'ref-want': tagged(90, { ids: list(id, REF_PAGE) }),
-  // Tags 91 and 92 were those of 0.2.0's rollback detection.
   /** Rollback detection: announces the sender's history, whose last counter is signed. */
   'ref-mark': tagged(97, { history: historyCodec, signature: bytes(SIGNATURE_BYTES), isBehind: bool }),
   /** Answers the announcement of `counter` with the counter that the sender had stored before. */
@@ -87,14 +86,13 @@ export const REF_MESSAGES = {
   'ref-list-removals': tagged(118, { token: varint, ids: list(id, REF_PAGE) }),
   /**
    * Like `ref-list`, from a node that has these sorted records, with the starts of their hashes. The answer
-   * has any other record of those refs, even a removal. Only a node that has answered with `ACCEPTS_KNOWN`
-   * gets it.
+   * has any other record of those refs, even a removal.
    */
   'ref-list-others': tagged(119, { ...LIST_REQUEST, known: items }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-expiry-poll': tagged(95, { token: varint, id, hash: id }),
   'ref-expiry-vote': tagged(96, { token: varint })
-  // Tags 110 to 113 were those of 0.3.0's inline commits.
+  // Tags 91, 92 and 110 to 113 are retired.
 }
 
 export type RefMessage = Tagged<typeof REF_MESSAGES>
@@ -103,23 +101,20 @@ export type ListRequest = RefMessage & { type: 'ref-list' | 'ref-list-others' | 
 /** The start of a record's hash, as `ref-list-others` has it. */
 export const shortHashOf = ({ hash }: { hash: string }): string => hash.slice(0, 2 * DIGEST_BYTES)
 
-/**
- * Added to the token of an answer that must not count towards a quorum. Its records are still valid. An older
- * node does not know such a token, and so ignores the answer.
- */
+/** Added to the token of an answer that must not count towards a quorum. Its records are still valid. */
 export const ABSTAINED = 2 ** 46
 export const isAbstention = (token: number): boolean => hasFlag(token, ABSTAINED)
 
 /**
- * Added to a voter's floor, as the token of a `ref-query` that asks the ref's owner for a new record. 0.6.0
- * answers it like any query, and that answer is ignored.
+ * Added to a voter's floor, as the token of a `ref-query` that asks the ref's owner for a new record. A node
+ * of `OLDEST_RELEASE` answers it like any query, and that answer is ignored.
  */
 export const BELOW_FLOOR = 2 ** 41
-/** Added to the token of a `ref-list` that needs no removed names. 0.5.0 echoes it, and lists them all. */
+/** Added to the token of a `ref-list` that needs no removed names. */
 export const CURRENT_ONLY = 2 ** 42
 /** Added to the token of a `ref-listed` whose sender has left out its removals. */
 export const REMOVALS_OMITTED = 2 ** 43
-/** Added to the token of the answer to a `CURRENT_ONLY` request, if its sender knows `ref-list-others`. */
+/** Added to the answer to `CURRENT_ONLY`. Nodes of `OLDEST_RELEASE` send `ref-list-others` only after it. */
 export const ACCEPTS_KNOWN = 2 ** 45
 export const hasFlag = (token: number, flag: number): boolean => Math.floor(token / flag) % 2 === 1
 

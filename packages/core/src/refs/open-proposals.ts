@@ -4,10 +4,10 @@
  * (`rules/withdrawal.ts`). Where none can, a voter proposes it again, as every `latest` read may.
  */
 import type { PeerId } from '../base/block.ts'
+import { isInline } from '../migrations/inline-records.ts'
 import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { hasMajorities } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { isInline } from './rules/inline.ts'
 import type { RefRecord } from './rules/record.ts'
 import { openChanges } from './rules/withdrawal.ts'
 import type { Refs } from './state.ts'

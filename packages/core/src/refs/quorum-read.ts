@@ -413,7 +413,7 @@ function tryFinishRead(refs: Refs, context: RefContext, pending: QuorumRead, may
   const local = knownRef(refs.table, id)
   const found =
     local?.entry.best !== undefined && [...requestedAt.keys()].some((peer) => hasAnswered(pending, peer))
-  // Version 0.1.0 gave names fewer voters, so a bare majority does not cut short the wait for online nodes.
+  // A stored name may have fewer voters, so a bare majority does not cut short the wait for online nodes.
   const isConclusive =
     quorum && (!mustProveAbsence(refs, pending) || excludesSmallQuorum(refs, context, pending))
   const isEnough = latest ? isConclusive : found && !mayBeBehind(local)

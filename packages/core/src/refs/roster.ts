@@ -48,7 +48,7 @@ export function removeFromRoster(roster: NodeRoster, id: PeerId): void {
   roster.version++
 }
 
-/** Restores the roster of the previous run. Version 0.1.0 stored no weights: those nodes get `ownWeight`. */
+/** Restores the roster of the previous run. A node without a stored weight gets `ownWeight`. */
 export function restoreRoster(roster: NodeRoster, stored: readonly KeptMember[], ownWeight: number): void {
   for (const { id, weight = ownWeight, zone, offersNoSpace } of stored) {
     if (!roster.nodes.has(id) && !roster.removed.has(id)) add(roster, { id, weight, zone }, !offersNoSpace)

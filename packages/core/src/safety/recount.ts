@@ -29,7 +29,7 @@ export const RECOUNT_MS_MAX = DELIVERY_MS + 3 * PASS_TIMEOUT_MS
 /** In a network of up to this many nodes, all are asked whether they are the writer of a new block. */
 const WRITERS_MAX = 32
 
-/** Token flag of an inquiry that also asks which blocks the receiver is writing. Older nodes echo it. */
+/** Token flag of an inquiry that also asks which blocks the receiver is writing. */
 export const WITH_IN_FLIGHT = 2 ** 43
 /** Token flag of the answer to that. It precedes the usual answer, and is left out if there are none. */
 export const IN_FLIGHT = 2 ** 44

@@ -38,7 +38,7 @@ export interface ShortCount extends Count {
 export interface Tally extends Count {
   /** Under-replicated blocks, lowest replica count first. */
   short: ShortCount[]
-  /** Fully replicated blocks, by replication factor. Older nodes omit this. */
+  /** Fully replicated blocks, by replication factor. */
   enough: ShortCount[]
   /** Fully replicated blocks in slots that changed since the last anti-entropy round. */
   unconfirmed: Count

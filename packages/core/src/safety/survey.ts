@@ -42,12 +42,9 @@ import { addTallies, type Tally, tallyCodec } from './replica-count.ts'
 /** Time to list one page, ms. The node reads only its index for it. An estimate. */
 const PAGE_WORK_MS = 2_000
 
-/**
- * Token flag that requests `enough` in the answer. Older nodes echo any token and number their own from 1, so
- * they never set it.
- */
+/** Token flag of every survey. Without it, a node of `OLDEST_RELEASE` leaves `enough` out of its answer. */
 const WITH_ENOUGH = 2 ** 40
-/** Token flag that requests a recount. Older nodes ignore it, and their estimate is their final answer. */
+/** Token flag that requests a recount. */
 const VERIFIED = 2 ** 41
 /** Token flag of an estimate that the result of a recount will follow. */
 const PROVISIONAL = 2 ** 42
@@ -207,8 +204,7 @@ export function onSurveyMessage(
   const { token } = message
   const { lookups, self } = surveys
   if (message.type === 'survey') {
-    const all = context.tallyOf(message.without)
-    const tally = token >= WITH_ENOUGH ? all : { ...all, enough: [] }
+    const tally = context.tallyOf(message.without)
     const isUncertain = tally.short.length > 0 || tally.unconfirmed.blocks > 0
     const { requests } = surveys.recounts
     const recounts = token >= VERIFIED && token < PROVISIONAL && isUncertain && requests.length < QUERIES_MAX

@@ -104,7 +104,7 @@ export function onSeats(
   answer.complete = last
 }
 
-/** Handles a source's list of offline owners. Older versions send none. */
+/** Handles a source's list of offline owners. */
 export function onAbsences({ replies }: Bootstrap, from: PeerId, reported: readonly Absence[]): void {
   const answer = replies.get(from)
   if (answer !== undefined) answer.absences.push(...reported.slice(0, LISTED_MAX - answer.absences.length))

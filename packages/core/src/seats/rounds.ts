@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { isOnline, type Member } from '../membership/member.ts'
-import { BEHIND_ROUTER, isBehindNat } from '../membership/nat-record.ts'
+import { isBehindNat } from '../membership/nat-record.ts'
 import { seatMembers } from '../placement/holders.ts'
 import { isSameSeating, type Seating } from '../placement/seating.ts'
 import { rangeOf } from './address-ranges.ts'
@@ -50,10 +50,6 @@ export function seatingFor(rounds: Rounds, members: readonly Member[], nowMs: nu
     isOnline(known.get(id)?.state ?? 'dead') ||
     startMs < (leaseExpiry.leases.offline.get(id)?.sinceMs ?? Number.NEGATIVE_INFINITY) + graceMs
   const seating = seatingOf(seats, { capacityOf, isOnline: isUp }, startMs)
-  for (const [id, member] of seating.members) {
-    // Only 0.3.0 gossips this zone here. Nodes of 0.4.0 still admit it, and placement must agree with theirs.
-    if (known.get(id)?.zone === BEHIND_ROUTER) seating.members.set(id, { ...member, zone: BEHIND_ROUTER })
-  }
   if (seating.members.has(self) || seating.newcomers.has(self)) return seating
   const own = { id: self, weight: 1, zone: undefined }
   return { ...seating, newcomers: new Map([...seating.newcomers, [self, own]]) }

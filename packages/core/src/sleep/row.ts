@@ -1,9 +1,10 @@
 /**
  * A row of an inventory: the blocks that a node has in one slot, and the claims on them.
  *
- * Nodes of 0.6.0 pass batches on, and reject a field that they do not know. So the claims travel where those
- * nodes see no block: their bytes follow the `unclaimed` ids, in words of an id's size. A last part without
- * ids announces them. Its `replicas` is the version of their format, and its `bytes` the number of words.
+ * Nodes of `OLDEST_RELEASE` pass batches on, and reject a field that they do not know. So the claims travel
+ * where those nodes see no block: their bytes follow the `unclaimed` ids, in words of an id's size. A last
+ * part without ids announces them. Its `replicas` is the version of their format, and its `bytes` the number
+ * of words.
  */
 import type { BlockKey } from '../base/block.ts'
 import {
@@ -61,7 +62,7 @@ export interface RowContent {
   parts: { replicas: number; bytes: number; ids: BlockId[] }[]
   /** Blocks whose claims have ended. A sleeper may still list them. */
   unclaimed: BlockId[]
-  /** On the blocks of both lists. Absent if the node runs 0.6.0, or if they do not fit. */
+  /** On the blocks of both lists. Absent if the node runs `OLDEST_RELEASE`, or if they do not fit. */
   claims?: ListedClaim[]
 }
 

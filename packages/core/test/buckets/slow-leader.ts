@@ -9,14 +9,12 @@ const [ROUND_TRIP_MS, FAST_COMMIT_MS] = [100, 126]
 const BYTES_PER_MS = 125
 
 interface Peers {
-  /** Whether they report when a request arrived. */
-  hasClock: boolean
   /** Whether a full downlink delivers the replies to a pair together. */
   isBunching: boolean
 }
 
 /** A node on a slow uplink, and two fast ones. */
-function slowNode({ hasClock, isBunching }: Peers) {
+function slowNode({ isBunching }: Peers) {
   const world = { nowMs: 0, isDistant: true }
   const replies: { atMs: number; deliver(): void }[] = []
   const reply = <T>(afterMs: number, value: T) =>
@@ -32,7 +30,7 @@ function slowNode({ hasClock, isBunching }: Peers) {
     commitMs: () => reply(ROUND_TRIP_MS, FAST_COMMIT_MS),
     echo(_: PeerId, paddingBytes: number) {
       const sendingMs = paddingBytes / BYTES_PER_MS
-      const arrivedMs = hasClock ? 1e6 + world.nowMs + sendingMs : undefined
+      const arrivedMs = 1e6 + world.nowMs + sendingMs
       return reply(ROUND_TRIP_MS + (isBunching ? 200 : sendingMs), arrivedMs)
     }
   }
@@ -52,15 +50,11 @@ function slowNode({ hasClock, isBunching }: Peers) {
 const test = suite('slow leader')
 
 test('a slow node declines even if its full downlink bunches the replies to its probes', () => {
-  assert.ok(slowNode({ hasClock: true, isBunching: true }).declines())
-})
-
-test('the replies of 0.4.0 are timed by their return', () => {
-  assert.ok(slowNode({ hasClock: false, isBunching: false }).declines())
+  assert.ok(slowNode({ isBunching: true }).declines())
 })
 
 test('a batch that comes before any distance is known does not postpone the comparison', () => {
-  const { world, declines } = slowNode({ hasClock: true, isBunching: false })
+  const { world, declines } = slowNode({ isBunching: false })
   world.isDistant = false
   assert.not.ok(declines())
   Object.assign(world, { isDistant: true, nowMs: 2_000 })

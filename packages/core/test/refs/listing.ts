@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import { createAntiEntropy } from '../../src/refs/anti-entropy.ts'
 import { type ListAction, listingsTick, onListed, startListing } from '../../src/refs/listing.ts'
 import { listPage } from '../../src/refs/listing-pages.ts'
-import { CURRENT_ONLY, REF_PAGE } from '../../src/refs/messages.ts'
+import { REF_PAGE } from '../../src/refs/messages.ts'
 import { applyRecords, createRefTable, dropRef, ensureRef } from '../../src/refs/table.ts'
 import { encodeMessage } from '../../src/wire.ts'
 import { holdersOf, peer } from '../support/data.ts'
@@ -41,7 +41,7 @@ function member(n: number, records: readonly RefRecord[]) {
   const learn = (one: RefRecord) =>
     applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b')])
   for (const one of records) learn(one)
-  return { table, state: createAntiEntropy(0), learn, isOlder: false, ignores: '' }
+  return { table, state: createAntiEntropy(0), learn, ignores: '' }
 }
 type Member = ReturnType<typeof member>
 
@@ -67,11 +67,9 @@ function list(members: readonly Member[], currentOnly = true) {
     const { to, message } = action
     const other = members.find((one) => one.table.self === to)
     if (other === undefined || other.ignores === message.type) continue
-    const isNewer = message.type === 'ref-list-removals' || message.type === 'ref-list-others'
-    assert.ok(message.type === 'ref-list' || (isNewer && !other.isOlder))
-    const token = other.isOlder ? message.token % CURRENT_ONLY : message.token
-    const page = listPage(other.state, other.table, context, { ...message, token })
-    if (other.isOlder) page.token = message.token
+    const { type } = message
+    assert.ok(type === 'ref-list' || type === 'ref-list-others' || type === 'ref-list-removals')
+    const page = listPage(other.state, other.table, context, message)
     bytes += encodeMessage(message).length + encodeMessage(page).length
     actions.push(...onListed(state, table, context, to, page))
   }
@@ -100,27 +98,25 @@ listing('the listing of the 1,000th backup costs at most twice that of the tenth
   assert.is(list(members, false).records.length, 1_000)
 })
 
-listing('a name stays removed wherever its removal and its outdated record are, and in any release', () => {
+listing('a name stays removed wherever its removal and its outdated record are', () => {
   const name = named('removed')
   const versions = [[], [name], [removalOf(name)]]
-  for (let i = 0; i < 3 ** 3 * 2; i++) {
+  for (let i = 0; i < 3 ** 3; i++) {
     const held = [1, 3, 9].map((place) => Math.floor(i / place) % 3)
     const members = held.map((version, n) => member(n, [...OLD_REMOVALS, ...versions[version]!]))
-    members[2]!.isOlder = i >= 27
-    // The second listing names the records that the requester has.
-    for (const result of [list(members), list(members)]) {
-      assert.is(result.has(name), held.includes(1) && !held.includes(2), `${held}`)
-      assert.equal([sorted(result.responders), result.silent], [sorted([0, 1, 2].map(peer)), []])
-    }
+    const result = list(members)
+    assert.is(result.has(name), held.includes(1) && !held.includes(2), `${held}`)
+    assert.equal([sorted(result.responders), result.silent], [sorted([0, 1, 2].map(peer)), []])
   }
 })
 
 listing('a node sends no record that the requester has', () => {
   const states = many('state', 30)
-  const members = [0, 1, 2].map((n) => member(n, [...OLD_REMOVALS, ...states]))
-  const [first, second] = [list(members), list(members)]
-  assert.ok(states.every(second.has))
-  assert.ok(5 * second.bytes < first.bytes, `${second.bytes} bytes, against ${first.bytes}`)
+  const others = [1, 2].map((n) => member(n, [...OLD_REMOVALS, ...states]))
+  const lacking = list([member(0, OLD_REMOVALS), ...others])
+  const having = list([member(0, [...OLD_REMOVALS, ...states]), ...others])
+  assert.ok(states.every(having.has))
+  assert.ok(5 * having.bytes < lacking.bytes, `${having.bytes} bytes, against ${lacking.bytes}`)
 })
 
 listing('a node that has missed many pages of removals brings back none', () => {
@@ -131,13 +127,14 @@ listing('a node that has missed many pages of removals brings back none', () => 
 
 listing('a node counts as silent until it has answered for its removals', () => {
   const name = named('removed')
-  const members = [member(0, [name]), member(1, [removalOf(name)]), member(2, OLD_REMOVALS)]
+  // The requester has too many records to name them.
+  const requester = member(0, [name, ...many('own', REF_PAGE)])
+  const members = [requester, member(1, [removalOf(name)]), member(2, OLD_REMOVALS)]
   members[2]!.ignores = 'ref-list-removals'
   const result = list(members)
   assert.equal([result.has(name), result.silent, result.responders.length], [false, [peer(2)], 2])
 
   members[2]!.ignores = 'ref-list'
-  assert.is(members[0]!.state.accepting.has(peer(2)), false, 'a silent node may have been downgraded')
   assert.not(list(members).has(name), 'the second phase follows a timeout of the first')
 })
 

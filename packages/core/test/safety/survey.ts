@@ -183,19 +183,13 @@ survey('the nodes to treat as lost are sent along, up to the message limit', () 
   )
 })
 
-survey('fully replicated counts are sent only to nodes that request them', () => {
+survey('a survey has the flag without which 0.6.0 leaves out the fully replicated counts', () => {
   const [sent] = startSurvey(createSurveys(peer(0)), contextOf(1), askFor(1))
   assert.ok(sent?.type === 'send' && sent.message.type === 'survey')
-  assert.equal(sent.message.without, [], 'older members keep their answer for all who ask of no loss')
-  const answerTo = (token: number) => {
-    const requested = { type: 'survey' as const, token, without: [] }
-    const [reported] = onSurveyMessage(createSurveys(peer(1)), contextOf(5), peer(0), requested)
-    return reported?.type === 'send' && reported.message.type === 'tally'
-      ? reported.message.tally.enough
-      : undefined
-  }
-  assert.equal(answerTo(sent.message.token), [{ copies: 1, blocks: 5, bytes: 0 }])
-  assert.equal(answerTo(1), [], 'as older members ask')
+  assert.ok(sent.message.token >= 2 ** 40)
+  const [reported] = onSurveyMessage(createSurveys(peer(1)), contextOf(5), peer(0), sent.message)
+  assert.ok(reported?.type === 'send' && reported.message.type === 'tally')
+  assert.equal(reported.message.tally.enough, [{ copies: 1, blocks: 5, bytes: 0 }])
 })
 
 /** A verified survey by a sound node. Peer 1 has a shortage and recounts; peer 2 runs an older release. */

@@ -23,7 +23,7 @@ export interface Envelope {
   readonly header: string
 }
 
-/** @throws CairnError BAD_REQUEST while an older node is in the network; WRONG_SECRET without any key */
+/** @throws CairnError WRONG_SECRET without any key */
 export async function createEnvelope(files: Files, customerKey: Uint8Array | undefined): Promise<Envelope> {
   const { key, wrapped } = await dataKeysOf(files).create(customerKey)
   const source: KeySource = customerKey === undefined ? 'owner' : 'customer'

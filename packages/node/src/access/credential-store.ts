@@ -138,7 +138,7 @@ export function createCredentialStore(options: CredentialStoreOptions): Credenti
       if (tombstones.length === 0) return false
       const deletes = keys.map((key) => ({ key }))
       await buckets.change(KEYS_BUCKET, [...deletes, ...tombstones]).catch((error: unknown) => {
-        // On full disks a leader of 0.6.0 accepts only the deletes, and a revocation must not wait.
+        // On full disks a leader of `OLDEST_RELEASE` accepts only the deletes, which must not wait.
         if (!CairnError.is(error, 'FULL')) throw error
         return buckets.change(KEYS_BUCKET, deletes)
       })

@@ -1,7 +1,6 @@
 /**
- * Discovery of the nodes that serve share links. A node announces its URL by answering an RPC, because nodes
- * of release 0.4.0 could not decode it in gossip. The asker connects only to the host at which it already
- * sees the peer, so an answer cannot make it probe other hosts.
+ * Discovery of the nodes that serve share links. A node announces its URL by answering an RPC. The asker
+ * connects only to the host at which it already sees the peer, so an answer cannot make it probe other hosts.
  */
 import { connect } from 'node:net'
 import { bool, type LinkServer, optional, type PeerId, reachOf, struct, text } from '@cairn/core'

@@ -112,7 +112,7 @@ export interface Files {
   hold?(root: CID): () => void
   /** The keys of single files. They are wrapped by `customerKey`, of 32 bytes, or else by the owner's key. */
   dataKeys?: {
-    /** @throws WRONG_SECRET if there is no key to wrap it; BAD_REQUEST until every node is upgraded */
+    /** @throws WRONG_SECRET if there is no key to wrap it */
     create(customerKey?: Uint8Array): Promise<{ key: Uint8Array; wrapped: string }>
     /** Undefined if another key has wrapped it. */
     unwrap(wrapped: string, customerKey?: Uint8Array): Promise<Uint8Array | undefined>

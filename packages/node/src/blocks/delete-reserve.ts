@@ -35,7 +35,7 @@ export function serveDeleteReserve(shell: DeleteReserveDeps): void {
   })
 }
 
-/** A node that does not know the RPC ignores it, and refuses the blocks if it is full. */
+/** A node that is still starting ignores the RPC, and refuses the blocks if it is full. */
 export async function announceReserved(
   shell: DeleteReserveDeps,
   to: PeerId,

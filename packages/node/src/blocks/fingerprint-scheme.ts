@@ -1,9 +1,9 @@
 /**
  * The node's part in the choice of the fingerprint scheme (core's `anti-entropy/scheme.ts`): the secret of
- * the sums, the feature that announces them, and the first summaries.
+ * the sums, the version that announces them, and the first summaries.
  */
 import { hkdfSync } from 'node:crypto'
-import { type CoreEvent, type FingerprintScheme, type SlotSummary, withFeatures } from '@cairn/core'
+import { type CoreEvent, type FingerprintScheme, type SlotSummary, versionToGossip } from '@cairn/core'
 import type { Store } from '@cairn/store'
 import { VERSION } from '../base/version.ts'
 import type { Network } from '../home/network.ts'
@@ -33,7 +33,7 @@ function ownScheme(network: Network, isUpgrading: boolean): FingerprintScheme {
 }
 
 export function gossipedVersion(network: Network, isUpgrading: boolean): string {
-  return withFeatures(VERSION, ownScheme(network, isUpgrading) === 'sum' ? undefined : 'fingerprint-sums')
+  return versionToGossip(VERSION, { hasSums: ownScheme(network, isUpgrading) === 'sum' })
 }
 
 /**

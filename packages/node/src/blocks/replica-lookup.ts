@@ -109,7 +109,7 @@ export async function lookUpReplicas(
   return found
 }
 
-/** For each key, the answers of its holders. Nodes older than 0.5.0 give none. */
+/** For each key, the answers of its holders. */
 async function statesAtHolders(
   shell: ReplicaLookupDeps,
   keys: readonly BlockKey[],

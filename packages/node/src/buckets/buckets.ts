@@ -139,7 +139,7 @@ export function createBuckets(
       const tree = await trees.open(ref)
       const { quota = {} } = decodeSettings(await tree.get(SETTINGS_KEY))
       // Counting is a write. It must not turn a directory into a bucket, evict a retained root or renew a
-      // lifetime. Libraries of 0.1.0 would not maintain the counters of an encrypted bucket.
+      // lifetime. With counters, a client could no longer build the tree of an encrypted bucket.
       const isPlainBucket = tree.root.equals(ref.root) && ref.keep === 0 && ref.lifetimeMs === 0
       const isCountable = isPlainBucket && tree.secret === undefined
       const count = () => (isCountable ? counter.count(name) : counter.scan(tree, `${tree.root}`))
@@ -203,11 +203,7 @@ export function createBuckets(
   const settings: SettingsDeps = {
     ...buckets,
     plainFiles: createFiles(shell),
-    countUsage: counter.count,
-    nodeVersions: () =>
-      [...(claimer.shared ? shell.core.membership.table.known.values() : [])].flatMap(({ member }) =>
-        member.state === 'left' ? [] : member.version
-      )
+    countUsage: counter.count
   }
   const knownReplicas = (typed: string) => bucketRefs.local(toRefName(typed))?.replicas
   const withMinCopies = bucketsWithMinCopies(shell, { buckets, settings, knownReplicas, create })

@@ -48,8 +48,8 @@ const FLAGS = {
   newTags: 8,
   noRetention: 16,
   imported: 32,
-  minCopies: 64, // ignored up to 0.4.0
-  optimistic: 128 // ignored up to 0.5.0, which refuses the settings that it guards
+  minCopies: 64,
+  optimistic: 128
 } as const
 /** The versioning state of an accepted change, by its number. */
 const VERSIONING = [undefined, 'enabled', 'suspended'] as const

@@ -169,8 +169,8 @@ export function startFolds(
       if (!(await isDelta(root, AbortSignal.timeout(PROBE_MS)).catch(() => false))) return found
       const ref = await foldNow(name)
       if (ref !== undefined) return ref
-      throw new CairnError('BUSY', `${fromRefName(name)} is still being converted for an older client`, {
-        hint: 'retry in a moment, or upgrade the client'
+      throw new CairnError('BUSY', `${fromRefName(name)} is still being converted to a tree`, {
+        hint: 'retry in a moment'
       })
     }
   }

@@ -65,7 +65,8 @@ export function createBatchTransport(
     *echo(peer: PeerId, paddingBytes: number) {
       const request = new Uint8Array(PING.length + paddingBytes)
       const answer = yield* promiseTask(shell.transport.call(peer, ECHO, request))
-      return (answer && decode(varint, answer)) || undefined // 0.4.0 answers 0
+      if (answer === undefined) throw new CairnError('UNREACHABLE', `${shell.nameOf(peer)} is still starting`)
+      return decode(varint, answer)
     }
   }
   return {

@@ -97,7 +97,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
   const { shell, refs, owner = shell.claimer.id } = job
   if (name === KEYS_BUCKET && owner === shell.claimer.id) await restoreCredentials(shell)
   const claimer = ownKey(shell, owner)
-  // Before the mark: with it, the collector of 0.5.0 takes a lost index for an empty one.
+  // The group's index is rebuilt from its members first, so that the salvage finds it whole.
   if (claimer !== undefined && isClaimGroupName(name))
     await createClaimGroups({ ...shell, claimer }).reconcile(name, { gone: job.gone, afterLoss: true })
   let group: string | undefined

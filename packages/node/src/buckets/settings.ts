@@ -10,7 +10,6 @@ import {
 import { CairnError, isSwapConflict, omitUndefined } from '@cairn/core'
 import type { Buckets } from '../api/buckets.ts'
 import type { Files } from '../api/files.ts'
-import { checkOlderNodes } from './older-nodes.ts'
 
 async function* noBytes(): AsyncGenerator<Uint8Array> {}
 
@@ -19,13 +18,11 @@ export interface SettingsDeps extends Pick<Buckets, 'snapshot' | 'change'> {
   plainFiles: Files
   /** Adds the usage counters that versioning, object lock and quotas need. */
   countUsage(name: string): Promise<unknown>
-  /** The gossiped versions of the nodes that serve this node's buckets. */
-  nodeVersions(): string[]
 }
 
 /** Implements `Buckets.updateSettings`. */
 export async function updateSettings(
-  { plainFiles, countUsage, nodeVersions, ...buckets }: SettingsDeps,
+  { plainFiles, countUsage, ...buckets }: SettingsDeps,
   name: string,
   update: (current: BucketSettings) => BucketSettings
 ): Promise<BucketSettings> {
@@ -35,7 +32,6 @@ export async function updateSettings(
     const current = decodeSettings(entry)
     const next = update(current)
     if (JSON.stringify(next) === JSON.stringify(current)) return current
-    checkOlderNodes(current, next, nodeVersions())
     const attributes = encodeSettings(next, Date.now())
     if (![undefined, rulesMarkOf(current)].includes(rulesMarkOf(next))) await countUsage(name)
     const { cid, size, bytes, release } = await (snapshot.encrypted ?? plainFiles).put(noBytes(), {

@@ -88,7 +88,7 @@ export function createTrash(parts: TrashParts): Trash {
         throw new CairnError(
           'BAD_REQUEST',
           `the entry ${id} holds whole names and pins, which a client restores`,
-          { hint: 'use the CLI or the library of release 0.5.0 or later' }
+          { hint: 'restore it with the CLI or the library' }
         )
       await buckets.create(name, { encrypt: entry.encrypted })
       const secret = await trees.secretOf(await bucketRefs.latest(toRefName(name)))

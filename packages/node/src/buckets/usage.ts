@@ -1,6 +1,6 @@
 /**
  * Usage of a bucket, from its counters. A bucket without counters gets them by one scan, in steps between
- * other writes. Where libraries of 0.1.0 would leave them stale, it is scanned once per root instead.
+ * other writes. A bucket that must not get counters is scanned once per root instead.
  */
 import {
   type BucketUsage,

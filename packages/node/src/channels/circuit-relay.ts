@@ -83,7 +83,7 @@ function circuitAddressOf({ remoteAddr, remotePeer }: Connection): Multiaddr {
 export interface RelayClient {
   /** Makes or renews a reservation. @throws if the relay refuses or is silent */
   reserve(relay: Connection): Promise<void>
-  /** Connects to a peer of the relay, with Noise from end to end. A relay of 0.4.0 needs its reservation. */
+  /** Connects to a peer of the relay, with Noise from end to end. */
   dial(relay: Connection, peer: string): Promise<Connection>
   /** Accepts the circuit that a relay offers on this stream. */
   accept(stream: Stream, relay: Connection): Promise<void>

@@ -43,8 +43,8 @@ const REASON_BYTES_MAX = 200
 export const SUBJECT_BYTES_MAX = 32
 const LENGTH_BYTES = 4
 /**
- * A server announces that it reads `packed` frames by a `working` message with this id. No request has it,
- * so the clients of 0.5.0 ignore it.
+ * A client of `OLDEST_RELEASE` sends `packed` frames only after a `working` message with this id. No request
+ * has it, so other clients ignore it.
  */
 export const ACCEPTS_PACKED_ID = 0
 /**
@@ -105,8 +105,8 @@ const message = union(
     call: struct({ id: varint, subject: text(SUBJECT_BYTES_MAX), size: varint }),
     reply: struct({ id: varint, size: varint }),
     /**
-     * The first message of a lane to a peer with the feature `delivery-reports`. It names the end that sends
-     * blocks, and allows the messages below.
+     * The first message of a lane with delivery reports. It names the end that sends blocks, and allows the
+     * messages below.
      */
     open: struct({ sender: oneOf(['client', 'server']) }),
     /** The receiving end has got this many bytes on the lane, the last at this time of its own clock. */

@@ -18,7 +18,7 @@ type Layout = readonly { key: BlockKey; proofs: readonly number[] }[]
 const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer')
 
 /** The bytes of these entries' proofs, or 0 if they are mostly unsigned. */
-export function signedProofBytes(entries: readonly { proofs: readonly Uint8Array[] }[]): number {
+function signedProofBytes(entries: readonly { proofs: readonly Uint8Array[] }[]): number {
   const proofs = entries.flatMap((entry) => entry.proofs)
   const bytes = proofs.reduce((sum, { length }) => sum + length, 0)
   return bytes >= SIGNED_PROOF_BYTES_MIN * proofs.length ? bytes : 0

@@ -6,10 +6,9 @@ import { randomBytes } from 'node:crypto'
 import { keyFor, SECRET_BYTES, unwrapSecret, wrapSecret } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Files } from '../api/files.ts'
-import { olderReleaseAmong } from '../base/older-release.ts'
 import type { Shell } from '../shell/shell.ts'
 
-export type DataKeysDeps = Pick<Shell, 'core' | 'claimer' | 'secrets'>
+export type DataKeysDeps = Pick<Shell, 'secrets'>
 
 export function createDataKeys(shell: DataKeysDeps): NonNullable<Files['dataKeys']> {
   const wrappingKeys = async (customerKey: Uint8Array | undefined): Promise<string[]> =>
@@ -18,7 +17,6 @@ export function createDataKeys(shell: DataKeysDeps): NonNullable<Files['dataKeys
     )
   return {
     async create(customerKey) {
-      checkAllUpgraded(shell)
       const [wrappingKey] = await wrappingKeys(customerKey)
       if (wrappingKey === undefined) {
         throw new CairnError('WRONG_SECRET', 'this node has no encryption key', {
@@ -36,15 +34,4 @@ export function createDataKeys(shell: DataKeysDeps): NonNullable<Files['dataKeys
       return undefined
     }
   }
-}
-
-/** An older node refuses to read such an object, but its copy can drop the wrapped key. */
-function checkAllUpgraded({ core, claimer }: DataKeysDeps): void {
-  const members = claimer.shared ? [...core.membership.table.known.values()] : []
-  const older = olderReleaseAmong(
-    members.flatMap(({ member }) => (member.state === 'left' ? [] : member.version))
-  )
-  if (older === undefined) return
-  const message = `objects cannot be encrypted until every node is upgraded, and one runs ${older}`
-  throw new CairnError('BAD_REQUEST', message, { hint: 'upgrade that node, and then try again' })
 }

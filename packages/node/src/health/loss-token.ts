@@ -70,7 +70,7 @@ export async function surveyLosses(shell: LossTokenDeps): Promise<LossSurvey> {
   const own = localReport(shell, siblings)
   const digests = new Map([...shell.sleepers.lossDigests(), [shell.id, own.digest]])
   for (const peer of peers) {
-    // An older release has no history. Its incarnation at least shows a restart.
+    // A node that is still starting sends no history. Its incarnation at least shows a restart.
     const incarnation = shell.core.membership.table.known.get(peer)?.member.incarnation
     digests.set(peer, answers.get(peer)?.digest ?? `incarnation ${incarnation}`)
   }

@@ -23,7 +23,7 @@ import { peersOf } from './peer-list.ts'
 type PathCheckDeps = QueryDeps & Parameters<typeof peersOf>[0]
 type Result = PathCheck['result']
 
-const ECHO = 'echo'
+const ECHO = 'path-echo'
 /** Three full packets. All echoes of a node together take 4 s at 256 kbit/s. */
 const ECHO_BYTES = 4_096
 /** Timeout of each of the three steps of a test, ms. It allows for a dial, or for a full router's queue. */
@@ -93,7 +93,7 @@ function testPaths(shell: PathCheckDeps, peers: readonly PeerId[]): Promise<Path
 }
 
 async function testPath({ transport }: PathCheckDeps, peer: PeerId): Promise<Result> {
-  // A node of 0.4.0 returns no bytes, but it answers only once it has read them all.
+  // A node of `OLDEST_RELEASE` returns no bytes, but it answers only once it has read them all.
   const echo = async (): Promise<boolean> => {
     const isAnswered = await within(STEP_MS, succeeds(transport.ask(peer, ECHO, new Uint8Array(ECHO_BYTES))))
     // Everything on this connection waits behind the lost packets, and TCP would retry for minutes.

@@ -74,7 +74,7 @@ export function createPeerClocks(shell: PeerClocksDeps, wallMs: () => number = (
     members(shell.core.membership).filter(
       ({ id, state }) => id !== shell.id && state !== 'left' && !(state === 'dead' && isForgotten(id))
     )
-  /** The peer's clock minus the monotonic clock. Undefined if it is silent or does not know the RPC. */
+  /** The peer's clock minus the monotonic clock. Undefined if it is silent or still starting. */
   const offsetOf = async (peer: PeerId): Promise<number | undefined> => {
     const request = shell.transport.ask(peer, CLOCK_SUBJECT, new Uint8Array(1)).catch((error: unknown) => {
       if (!CairnError.is(error)) throw error

@@ -9,8 +9,8 @@ import {
   type PeerId,
   pathTo,
   relayTo,
-  seatIn,
-  withoutFeatures
+  releaseOf,
+  seatIn
 } from '@cairn/core'
 import type { PeerInfo } from '../api/node.ts'
 import { auditOf } from '../blocks/audits.ts'
@@ -44,7 +44,7 @@ export function peersOf(shell: PeerListDeps): PeerInfo[] {
       ...member,
       capacity: capacity === NO_DISK_CAPACITY ? 0 : capacity,
       full: member.full && offersSpace(member),
-      version: withoutFeatures(member.version),
+      version: releaseOf(member.version),
       addresses: directAddressesOf(member),
       relays: isBehindNat(member) ? onlineRelaysOf(core.membership, member) : undefined,
       via: relayTo(core.membership, member.id),

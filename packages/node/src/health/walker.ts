@@ -48,7 +48,7 @@ interface Running extends Pick<WalkOptions, 'isBackground'> {
   readonly finished: Promise<true>
 }
 
-/** The node that walks. Older releases send no report, and neither do the nodes of other users. */
+/** The node that walks. The nodes of other users send no report. */
 export function walkerOf({ id: self, core }: Pick<LossTokenDeps, 'id' | 'core'>, { reports }: LossSurvey) {
   const { known } = core.membership.table
   const nodes = [...reports.keys()].map((id) => ({ id, capacity: known.get(id)?.member.capacity ?? 0 }))

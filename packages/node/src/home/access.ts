@@ -26,7 +26,7 @@ const storedToken = z.object({
   may: z.array(
     z.union([z.enum(['read', 'put']), z.templateLiteral([z.enum(['read:', 'name:']), z.string()])])
   ),
-  /** Releases before 0.5.0 ignore this field, but would not start with such a scope in `may`. */
+  /** The `add:` scopes, which are stored apart from the others. */
   mayAdd: z.array(z.templateLiteral(['add:', z.string()])).optional(),
   createdMs: z.int(),
   expiresMs: z.int().optional(),

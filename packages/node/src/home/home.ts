@@ -7,14 +7,7 @@
 import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import {
-  CairnError,
-  LEVEL_MAX,
-  NETWORK_ID_BYTES,
-  type PeerId,
-  REPLICAS_MAX,
-  type SeatRules
-} from '@cairn/core'
+import { CairnError, NETWORK_ID_BYTES, type PeerId, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
 import type { Access, SharedLinks } from '../api/access.ts'
 import { makeDirectory, makePrivate, readIfExists, writeAtomically } from '../base/files.ts'
@@ -41,7 +34,7 @@ import { createSharedLinks } from './shared-links.ts'
 
 /** Format version of the files in the data directory. */
 const HOME_VERSION = 1
-/** That of `network.json` in a network of friends. Release 0.4.0 would take it for a private one. */
+/** That of `network.json` in a network of friends. It keeps out code that would take it for a private one. */
 const FRIENDS_VERSION = 2
 const TOKEN_BYTES = 32
 /** Number of nodes whose addresses are saved for a restart. One live node is enough to rejoin. */
@@ -118,8 +111,6 @@ const forgottenFile = z.object({
 })
 
 const admissionFile = z.object({ ...version, network: z.string(), ledger: z.base64() })
-
-const levelFile = z.object({ ...version, level: z.int() })
 
 const linksFile = z.object({
   ...version,
@@ -268,7 +259,6 @@ export async function openHome(path: string): Promise<Home> {
   const lock = await takeLock(home)
   try {
     await readRecord(home, 'node.json', settingsFile)
-    await checkLevel(home)
     const identity = await openIdentity(join(home, 'identity.key'))
     const token = await openToken(join(home, 'token'))
     const forgotten = (await readRecord(home, 'forgotten.json', forgottenFile))?.members ?? []
@@ -321,14 +311,6 @@ export async function openHome(path: string): Promise<Home> {
     await lock.release()
     throw cause
   }
-}
-
-/** A lower level than this release's is ignored and left as it is, so that a downgrade finds it unchanged. */
-async function checkLevel(home: string): Promise<void> {
-  const stored = await readRecord(home, 'protocol.json', levelFile)
-  if (stored === undefined || stored.level <= LEVEL_MAX) return
-  const text = `this node's network uses protocol level ${stored.level}; this cairn speaks up to ${LEVEL_MAX}`
-  throw new CairnError('NEWER_VERSION', text, { hint: 'run the release that the other nodes run' })
 }
 
 async function openToken(path: string): Promise<string> {

@@ -61,7 +61,7 @@ interface Saved extends Pick<Losses, 'verifiedTokens' | 'walkedMs'> {
   latestLoss: string | undefined
   visits: [PeerId, number][]
   visitCount: number
-  /** Up to 0.5.0 the collector could miscount. Those releases omit this field, also after a downgrade. */
+  /** Absent in the file of a release whose collector could miscount. */
   areClaimsChecked?: boolean
   hasLostBlocks?: boolean
 }

@@ -20,7 +20,7 @@ const INVITE_VERSION = 1
 const PUBLIC_INVITE_VERSION = 2
 /** Invite version with a key and its terms in place of the secret. */
 const KEY_INVITE_VERSION = 3
-/** The same for a network of friends, which a node of 0.4.0 would take for one that shares its names. */
+/** The same for a network of friends, which must not be taken for one that shares its names. */
 const FRIENDS_INVITE_VERSION = 4
 /** Enough to tell a mistyped invite (1 of 2^32 slips through) from a wrong secret. */
 const CHECK_BYTES = 4

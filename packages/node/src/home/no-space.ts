@@ -24,7 +24,7 @@ export function storeWithoutSpace(store: Store): Store {
   return {
     ...store,
     usage: () => ({ ...store.usage(), capacity: 0, full: false }),
-    // Claims and tombstones are accepted. Nodes of earlier releases take this one for a full holder.
+    // Claims and tombstones are accepted.
     async put(entries, absent) {
       if (entries.every(({ bytes }) => bytes === undefined)) return await store.put(entries, absent)
       throw new CairnError('FULL', 'this node offers no space', { hint: HINT })

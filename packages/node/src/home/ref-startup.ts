@@ -22,7 +22,7 @@ export const BOOT_FILE = 'boot'
 export const VOTER_FILE = 'voter'
 /** The boot in which a loss of state was found. It exists until the voter state has taken that over. */
 export const RESTORED_FILE = 'restored'
-/** Leftovers of a crash: temporary files, and the lists of released blocks that 0.2.0 wrote. */
+/** Leftovers of a crash: temporary files, and lists of released blocks, which are no longer written. */
 const LEFTOVER_FILE = /^\.|\.ending$/
 
 interface LoadContext {

@@ -125,7 +125,7 @@ export function openUploadJournal(
   const discard = async (upload: string): Promise<void> => {
     await abandoned.add(upload) // first, so that a crash in between only distrusts the claims
     await finish(upload)
-    await journal.remove(upload + OPEN_SUFFIX) // 0.4.0 may have left a file without a header
+    await journal.remove(upload + OPEN_SUFFIX) // a file without a header is not finished
   }
   const refuse = async (upload: string): Promise<void> => {
     const startedAt = await startOf(upload)

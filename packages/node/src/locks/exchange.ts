@@ -86,7 +86,7 @@ export function createLockExchange(shell: LockExchangeDeps, state: LockState): L
     return statements.every((statement) => now.has(statement.id))
   })
 
-  /** A node of an earlier release has no statements. */
+  /** A node that is still starting has no statements. */
   const ask = async <Request, Item>(peer: PeerId, query: RpcQuery<Request, Item[]>, request: Request) => {
     const answer = await shell.transport.ask(peer, query.subject, encode(query.request, request))
     return answer === undefined ? [] : decode(query.response, answer)

@@ -1,7 +1,4 @@
-/**
- * The network's default replication factor after a change: every node polls a ref of the network for it.
- * Nodes of older versions keep their own value for puts through them.
- */
+/** The network's default replication factor after a change: every node polls a ref of the network for it. */
 import { COPIES_NAME } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 

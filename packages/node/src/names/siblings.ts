@@ -95,7 +95,7 @@ async function ownerWithoutQuorum(
 /**
  * Checks a name that was not found. A sibling's name is probably on the offline nodes if this node has
  * claimed its blocks, and reaches no majority. It must not count as absent: a new name would hide it.
- * Releases up to 0.5.0 made such claims without storing the record.
+ * A stored claim does not imply that this node has the record.
  * @throws CairnError TOO_FEW_REPLICAS
  */
 export async function checkInReach(shell: SiblingNamesDeps, siblings: Siblings, ref: RefName): Promise<void> {

@@ -22,7 +22,7 @@ import {
   notPublicError,
   recordRefusal
 } from './peers.ts'
-import { friendsHandshake, outdatedHandshake, privateHandshake } from './private-handshake.ts'
+import { friendsHandshake, privateHandshake } from './private-handshake.ts'
 import { publicHandshake } from './public-handshake.ts'
 
 /** Both sides may dial at once for both roles. More is an attack or a bug. */
@@ -218,10 +218,8 @@ export function onlyAdmitted({ admitted, handshakes }: LinkState, role: Role | '
 
 /** The handshakes of this node's kind of network, then the open one, which explains any mismatch. */
 export function handshakesOf({ credentials, privateAdmission }: LinkState): Handshake[] {
-  if (privateAdmission !== undefined && credentials.personal)
-    return [friendsHandshake(privateAdmission), openHandshake]
   if (privateAdmission !== undefined)
-    return [privateHandshake(privateAdmission), outdatedHandshake(privateAdmission), openHandshake]
+    return [(credentials.personal ? friendsHandshake : privateHandshake)(privateAdmission), openHandshake]
   return isPublic(credentials) ? [publicHandshake, openHandshake] : [openHandshake]
 }
 

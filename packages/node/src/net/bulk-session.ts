@@ -9,7 +9,7 @@ import { encodeHeader, type Outcome, type OutEntry } from '../channels/frame.ts'
 export const PUSH_CREDIT_BYTES = 16 * 1024 * 1024
 /**
  * Request ids from this number on ask for a response without proofs. A push then gets no receipt, because it
- * only ends claims. A reader gets blocks without their claims, except from 0.5.0, which sends them anyway.
+ * only ends claims. A reader gets blocks without their claims.
  */
 export const NO_PROOFS_FROM = 2 ** 32
 /** Minimum credit charged per frame, which limits a flood of empty frames to 64 unacknowledged ones. */

@@ -5,14 +5,10 @@
  */
 import { type BlockKey, CairnError, type PeerId, SMALL_REQUEST_BYTES } from '@cairn/core'
 import { checkEntry, type OutEntry, WANT_KEYS_MAX } from '../channels/frame.ts'
-import { signedProofBytes } from '../channels/packed-proofs.ts'
 import { TOO_LARGE, type WantType } from './bulk-server.ts'
 import { type Lane, type LaneOptions, openLane } from './lane.ts'
 import { framesOf, pushFrame, type SendOptions, sentBytesOf, sumOf } from './push-frames.ts'
 import { type BlockConsumer, type FetchedBlock, requestBlocks } from './want-client.ts'
-
-/** A new lane waits a round trip to learn whether it may pack so many bytes of proofs: 13 ms at 20 Mbit/s. */
-const AWAITED_PROOF_BYTES = 32 * 1024
 
 export type { FetchedBlock }
 
@@ -109,7 +105,6 @@ export function createBulk(options: LaneOptions & { isConstrained(peer: PeerId):
         laneOf(to, isSmall && options.isConstrained(to) ? 'small push' : 'push'),
         signal
       )
-      if (lane.isReported && signedProofBytes(entries) >= AWAITED_PROOF_BYTES) await lane.announced()
       const push = {
         unsigned,
         isSmall,

@@ -1,5 +1,5 @@
 /** The reasons for which a handshake is refused, and the error that each side reports. */
-import { CairnError, type Exclusion, type PeerId } from '@cairn/core'
+import { CairnError, type Exclusion, OLDEST_RELEASE, type PeerId } from '@cairn/core'
 import type { InviteTerms } from '../home/invite-key.ts'
 import { type Credentials, isByInvite } from '../home/network.ts'
 
@@ -126,10 +126,15 @@ export function wrongVersion(peer: PeerId, theirs: number, ours: number): CairnE
   return new CairnError('WRONG_VERSION', text, { hint })
 }
 
-/** The advice is in the message, because the log omits hints. */
-export function outdatedPeer(peer: PeerId, release: string): CairnError {
-  const remedy = 'Upgrade that node: this release works only with 0.4.0 and later'
-  return new CairnError('WRONG_VERSION', `refused ${peer}: it runs cairn ${release}. ${remedy}`, {
-    hint: 'stop all nodes and upgrade them together, or upgrade all of them one release at a time'
+/**
+ * The advice is in the message, because the log omits hints.
+ * @param release undefined if the peer is too old for the handshake, and so has gossiped no version
+ */
+export function outdatedPeer(peer: PeerId, release?: string): CairnError {
+  const runs = release === undefined ? 'an old release' : `cairn ${release}`
+  const problem = `it runs ${runs}, and this node works only with ${OLDEST_RELEASE} and later`
+  const remedy = 'Stop all nodes that are older, upgrade them, and start them again'
+  return new CairnError('WRONG_VERSION', `refused ${peer}: ${problem}. ${remedy}`, {
+    hint: `to keep the network serving, upgrade every node to ${OLDEST_RELEASE} first`
   })
 }

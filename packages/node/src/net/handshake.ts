@@ -62,7 +62,7 @@ export interface Exchange<M extends Typed> extends HandshakeContext {
   receive<T extends M['type']>(type: T): Promise<Extract<M, { type: T }>>
   /** Sends a refusal, and throws this side's error. */
   refuse(reason: Reason, theirNetwork?: string): Promise<never>
-  /** Asks the peer to update, and throws the error: by default, that for a node of 0.1.0. */
+  /** Asks the peer to update, and throws the error: by default, that for an unknown release. */
   refuseOutdated(error?: CairnError): Promise<never>
   /** Changes the size limit of messages. The peer must be waiting for one. */
   limitTo(bytesMax: number): void
@@ -87,8 +87,6 @@ export interface HandshakeSteps<M extends Typed> {
     opening: Extract<M, { type: 'opening' }>,
     own: { network: Network; admit(addresses: string[]): void }
   ): Promise<void>
-  /** The error for a peer that is too old, if `outdated` alone does not decide that. */
-  versionError?(context: HandshakeContext): CairnError | undefined
   onRefusal?(peer: PeerId, reason: Reason): void
 }
 
@@ -100,15 +98,10 @@ export interface Handshake {
 }
 
 export function defineHandshake<M extends Typed>(steps: HandshakeSteps<M>): Handshake {
-  const checkVersion = async (exchange: Exchange<M>): Promise<void> => {
-    const error = steps.versionError === undefined ? exchange.outdated : steps.versionError(exchange)
-    if (error !== undefined) await exchange.refuseOutdated(error)
-  }
   return {
     protocol: steps.protocol,
     async initiate(stream, context, role) {
       const exchange = createExchange(stream, context, steps)
-      await checkVersion(exchange)
       return { ...(await steps.dial(exchange, role)), role, rttMs: exchange.rttMs() }
     },
     async accept(stream, context, admit) {
@@ -117,7 +110,7 @@ export function defineHandshake<M extends Typed>(steps: HandshakeSteps<M>): Hand
       const network = completeNetwork(context.credentials)
       if (network === undefined) return exchange.refuse('unready')
       if ((opening.network ?? network.id) !== network.id) return exchange.refuse('network', opening.network)
-      await checkVersion(exchange)
+      if (context.outdated !== undefined) return exchange.refuseOutdated(context.outdated)
       await steps.listen(exchange, opening, {
         network,
         admit: (addresses) => admit({ network, addresses, role: opening.role, rttMs: exchange.rttMs() })
@@ -175,7 +168,7 @@ function createExchange<M extends Typed>(
       await send({ type: 'refusal', reason, network })
       throw refusalSent(context, reason, theirNetwork)
     },
-    async refuseOutdated(error = outdatedPeer(peer, '0.1.0')) {
+    async refuseOutdated(error = outdatedPeer(peer)) {
       await sendVersion(UPDATE_REQUIRED_VERSION)
       throw error
     },

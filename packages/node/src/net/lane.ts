@@ -4,15 +4,7 @@
  */
 import { CairnError, type PeerId, UPLINK_TICK_MS } from '@cairn/core'
 import { type Budget, createSemaphore } from '../base/semaphore.ts'
-import { within } from '../base/within.ts'
-import {
-  ACCEPTS_PACKED_ID,
-  bytesOf,
-  encodeHeader,
-  type Message,
-  malformed,
-  readMessage
-} from '../channels/frame.ts'
+import { bytesOf, encodeHeader, type Message, malformed, readMessage } from '../channels/frame.ts'
 import {
   NO_PROOFS_FROM,
   PUSH_CREDIT_BYTES,
@@ -28,8 +20,6 @@ const QUIET_STALLS_MAX = 30
 const PROGRESS_BYTES_MIN = 1024
 /** Idle timeout of a lane, ms. An estimate. */
 const IDLE_MS = 60_000
-/** The longest wait for a server's announcement, ms: a round trip between continents. */
-const ANNOUNCEMENT_WAIT_MS = 400
 
 export interface LaneMode {
   signal: AbortSignal
@@ -47,7 +37,7 @@ export interface LaneOptions {
   open(peer: PeerId, mode: LaneMode): Promise<ScheduledChannel>
   /** Changes when the peer gets a better path. Its lanes then finish their transfers, and take no more. */
   pathGeneration(peer: PeerId): number
-  /** Whether the peer has the feature `delivery-reports`. */
+  /** Whether the peer is online, so that its path is measured by delivery reports. */
   isReporting(peer: PeerId): boolean
   /** Requested blocks are arriving slowly. With 0 bytes, they are waiting for other transfers of the peer. */
   onFetchProgress(peer: PeerId, bytes: number): void
@@ -72,11 +62,6 @@ export interface Lane {
   channel: ScheduledChannel
   /** Whether it began with an `open` message. */
   isReported: boolean
-  /** Whether the server has announced that it reads packed frames. */
-  acceptsPacked: boolean
-  /** Resolves at that announcement. A server of 0.5.0 makes none, so the first call starts a timeout. */
-  announced(): Promise<unknown>
-  onAnnounced(): void
   /** Whether a frame of blocks has begun to arrive, and the timer that then reports progress. */
   isInFrame: boolean
   progressTimer: NodeJS.Timeout | undefined
@@ -102,18 +87,10 @@ export async function openLane(peer: PeerId, options: LaneOptions, openOptions: 
     if (options.pathGeneration(peer) !== generation) return options.stallMs
     return isSmall ? Number.POSITIVE_INFINITY : IDLE_MS
   }
-  const announcement = Promise.withResolvers<void>()
-  let announced: Promise<unknown> | undefined
   const lane: Lane = {
     peer,
     channel,
     isReported,
-    acceptsPacked: false,
-    announced: () => (announced ??= within(ANNOUNCEMENT_WAIT_MS, announcement.promise)),
-    onAnnounced() {
-      lane.acceptsPacked = true
-      announcement.resolve()
-    },
     discardedBytes: 0,
     isInFrame: false,
     progressTimer: undefined,
@@ -200,7 +177,6 @@ async function readResponses(lane: Lane, options: LaneOptions): Promise<void> {
       channel.onReport(next)
       continue
     }
-    if (next.type === 'working' && next.id === ACCEPTS_PACKED_ID) lane.onAnnounced()
     if (next.type === 'open' || CLIENT_MESSAGES.includes(next.type)) {
       throw malformed(`unexpected "${next.type}" sent to the client`)
     }

@@ -1,7 +1,7 @@
 /**
- * Handshake of open networks, `/cairn/hello/1`, which checks only the network's id. Nodes of 0.1.0 use it in
- * every kind of network, so it also recognizes and refuses them. The nonces and proofs served their private
- * networks, and are no longer read.
+ * Handshake of open networks, `/cairn/hello/1`, which checks only the network's id. Every release has it, so
+ * it also explains why two nodes share no other handshake: their networks differ, or the peer is too old.
+ * The nonces and proofs are part of the wire format, but are not read.
  *
  *     dialler   opening   { role, network?, nonce }
  *     listener  challenge { network, open, nonce, proof? }  or a refusal
@@ -9,7 +9,7 @@
  *     listener  welcome   { replicas, addresses }
  */
 import { randomBytes } from 'node:crypto'
-import { bool, fixed, oneOf, optional, PROTOCOL_VERSION, struct, u8, union } from '@cairn/core'
+import { bool, CairnError, fixed, oneOf, optional, PROTOCOL_VERSION, struct, u8, union } from '@cairn/core'
 import { isByInvite } from '../home/network.ts'
 import {
   addressesCodec,
@@ -20,7 +20,7 @@ import {
   ROLES,
   refusalCodec
 } from './handshake.ts'
-import { wrongNetwork, wrongSecret } from './handshake-errors.ts'
+import { outdatedPeer, wrongNetwork, wrongSecret } from './handshake-errors.ts'
 
 const nonce = fixed(NONCE_BYTES)
 const proof = optional(fixed(PROOF_BYTES))
@@ -43,9 +43,11 @@ export const openHandshake = defineHandshake({
   async dial(exchange, role) {
     const { credentials: own } = exchange
     await exchange.send({ type: 'opening', role, network: own.id, nonce: randomBytes(NONCE_BYTES) })
-    const { network: id, open } = await exchange.receive('challenge')
+    const { network: id, open } = await exchange.receive('challenge').catch((error: unknown) => {
+      // A supported peer would have chosen the handshake by invite, which this node offered first.
+      throw isByInvite(own) && CairnError.is(error, 'WRONG_VERSION') ? outdatedPeer(exchange.peer) : error
+    })
     if (own.id !== undefined && own.id !== id) throw wrongNetwork(own.id, id)
-    // A later release would have chosen the private handshake, which this node offered first.
     if (!open && isByInvite(own)) return exchange.refuseOutdated()
     if (!open || isByInvite(own)) return exchange.refuse('secret')
     await exchange.send({ type: 'answer', proof: undefined, addresses: exchange.addresses })

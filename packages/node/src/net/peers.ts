@@ -35,7 +35,7 @@ const REFUSED_MAX = 1_000
 /** How long an outdated peer is expected to dial again, ms. It usually takes a second. */
 export const OUTDATED_MS = 30_000
 
-/** `impossible`: nothing was dialled, because an end is too old or has not learnt its outside address. */
+/** `impossible`: nothing was dialled, because an end is busy or has not learnt its outside address. */
 export type PunchOutcome = 'succeeded' | 'failed' | 'impossible'
 
 export interface LinkEvents {

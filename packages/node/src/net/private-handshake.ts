@@ -1,9 +1,8 @@
 /**
- * Handshake of private networks, `/cairn/hello/N`. A peer is admitted if the ledger lists its id, which Noise
+ * Handshake of private networks, `/cairn/hello/4`. A peer is admitted if the ledger lists its id, which Noise
  * has authenticated, or if it proves the current secret or a valid invite. Each side proves every secret that
  * it has, because the other may have missed a rotation. The ledgers are merged before any other protocol
- * runs, so a node that was offline learns of an expulsion from the first member that it meets. N is the
- * protocol level.
+ * runs, so a node that was offline learns of an expulsion from the first member that it meets.
  *
  *     dialler   opening   { role, network, nonce, terms? }
  *     listener  challenge { nonce, proofs }                                  or a refusal
@@ -22,8 +21,6 @@ import {
   hex,
   isBanned,
   LEDGER_LIMITS,
-  LEVEL_MAX,
-  LEVEL_MIN,
   ledgerCodec,
   list,
   NETWORK_SECRET_BYTES,
@@ -53,7 +50,7 @@ import {
   ROLES,
   refusalCodec
 } from './handshake.ts'
-import { outdatedPeer, REASONS, type Reason } from './handshake-errors.ts'
+import { REASONS, type Reason } from './handshake-errors.ts'
 
 /** A proof of each secret, and of the invite under each. */
 const PROOFS_MAX = 2 * (LEDGER_LIMITS.rotations + 1)
@@ -96,18 +93,12 @@ type Session = Exchange<Message> & PrivateAdmission
 
 /** A protocol of its own keeps out every node that would take the network for one with shared names. */
 export function friendsHandshake(admission: PrivateAdmission): Handshake {
-  return { ...privateHandshake(admission), protocol: `/cairn/hello/friends/${LEVEL_MAX}` }
+  return { ...privateHandshake(admission), protocol: '/cairn/hello/friends/4' }
 }
 
-/** The handshake of 0.2.0 and 0.3.0. It is offered only to tell both operators why that node is refused. */
-export function outdatedHandshake(admission: PrivateAdmission): Handshake {
-  return privateHandshake(admission, 3)
-}
-
-export function privateHandshake(admission: PrivateAdmission, level = LEVEL_MAX): Handshake {
+export function privateHandshake(admission: PrivateAdmission): Handshake {
   return defineHandshake({
-    protocol: `/cairn/hello/${level}`,
-    versionError: ({ peer }) => (level < LEVEL_MIN ? outdatedPeer(peer, '0.3.0 or 0.2.0') : undefined),
+    protocol: '/cairn/hello/4',
     version: PROTOCOL_VERSION,
     bytesMax: UNTRUSTED_BYTES_MAX,
     messages: privateMessages,

@@ -5,7 +5,7 @@
  * so this fails behind a router that gives every destination another one.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { CairnError, decode, encode, isError, list, type PeerId, struct, varint } from '@cairn/core'
+import { CairnError, decode, encode, list, type PeerId, struct, varint } from '@cairn/core'
 import type { Connection, Stream } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
 import type { Multiaddr } from '@multiformats/multiaddr'
@@ -122,7 +122,6 @@ async function proposeRound(
       }
     )
   } catch (cause) {
-    if (isError(cause, 'UnsupportedProtocolError')) throw impossible(`${id} runs a release before 0.5.0`)
     throw CairnError.is(cause) ? cause : impossible(`${id} is busy or does not answer`)
   }
 }
@@ -182,7 +181,7 @@ async function swapAddresses(state: LinkState, id: PeerId, exchange: Exchange): 
   const offered = decode(offerCodec, await exchange.read())
   if (own.length === 0 || offered.length === 0) {
     const who = own.length === 0 ? 'this node' : id
-    throw impossible(`${who} reaches no node of 0.5.0 or later outside its LAN, to learn its address from`)
+    throw impossible(`${who} reaches no node outside its LAN, to learn its address from`)
   }
   const holes = own.flatMap((mapping) => holeOf(state, id, mapping, offered) ?? [])
   if (holes.length === 0) throw impossible('the two nodes have no address family in common')

@@ -77,9 +77,9 @@ export function sentBytesOf({ bytes, entries, unsentProofBytes }: Frame): number
   return bytes - savedBytesOf(entries) - unsentProofBytes
 }
 
-function encodeFrame(lane: Lane, id: number, frame: Frame, forwarder: PeerId | undefined): Uint8Array[] {
+function encodeFrame(id: number, frame: Frame, forwarder: PeerId | undefined): Uint8Array[] {
   const { entries } = frame
-  const parts = lane.acceptsPacked ? encodePacked(id, entries, forwarder) : undefined
+  const parts = encodePacked(id, entries, forwarder)
   if (parts === undefined)
     return forwarder === undefined
       ? encodeEntries('push', id, entries)
@@ -133,7 +133,7 @@ export function pushFrame(
     let isWanted = true
     const parts = (): readonly Uint8Array[] => {
       isWanted = !signal.aborted
-      return isWanted ? encodeFrame(lane, id, frame, forwarder) : []
+      return isWanted ? encodeFrame(id, frame, forwarder) : []
     }
     const sent = (): void => {
       frame.writtenBytes = sentBytesOf(frame)

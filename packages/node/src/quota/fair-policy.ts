@@ -25,7 +25,7 @@ import { usageIn } from './owner.ts'
 import type { QuotaPolicy } from './policy.ts'
 
 const CHARGED = {
-  subject: 'charged-owners',
+  subject: 'charged-owners-2',
   response: struct({
     isCounted: bool,
     owners: list(struct({ id: peerIdCodec, bytes: varint }), MEMBER_LIMITS.members)

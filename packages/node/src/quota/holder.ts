@@ -41,8 +41,6 @@ export interface Charges {
   readonly byOwner: ReadonlyMap<PeerId, number>
   /** The fraction of all slots that those are. */
   readonly share: number
-  /** The fraction that it holds now. */
-  readonly currentShare: number
 }
 
 export interface HolderQuotas extends Pick<Quotas, 'admit'>, Pick<Recounts, 'basis'> {
@@ -77,7 +75,7 @@ export function createHolderQuotas(
     async charges() {
       await refresh()
       const balances = accounts.balances()
-      return balances && { byOwner: balances.held, share: balances.share, currentShare: currentShare() }
+      return balances && { byOwner: balances.held, share: balances.share }
     },
     async admit(entries) {
       const blocks = entries.filter(({ bytes }) => bytes !== undefined)

@@ -17,7 +17,7 @@ import { usageIn } from './owner.ts'
 import type { QuotaPolicy } from './policy.ts'
 
 const CHARGED = {
-  subject: 'charged-bytes',
+  subject: 'charged-bytes-2',
   response: struct({ isCounted: bool, bytes: varint }),
   answerTo(owner: PeerId, charged: ReadonlyMap<PeerId, number> | undefined) {
     return { isCounted: charged !== undefined, bytes: charged?.get(owner) ?? 0 }

@@ -116,13 +116,6 @@ const status = shapeOf<NodeStatus>()(
       })
       .optional(),
     forecast: z.object(forecast).optional(),
-    protocol: z
-      .object({
-        level: number,
-        supported: number,
-        heldBackBy: z.array(z.object({ id: text, name: text, reason: text }))
-      })
-      .optional(),
     leaseMs: number.optional(),
     clockProblem: clockProblem.optional(),
     isExcluded: z.literal(true).optional().describe('the other nodes refuse this one'),

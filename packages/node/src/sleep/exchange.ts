@@ -97,7 +97,7 @@ export interface ExchangePorts {
 
 export interface Exchange {
   /**
-   * Undefined if the peer does not serve inventories, because it is older or still starting.
+   * Undefined if the peer does not serve inventories, because it is still starting.
    * @throws CairnError UNREACHABLE
    */
   pull(peer: PeerId, options?: PullOptions): Promise<PeerReport | undefined>

@@ -36,7 +36,6 @@ import { type CheckedTable, openCheckedTable } from '@cairn/store'
 import { readdirIfExists } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { batchKey, checksumsKey, HEAD_KEY, slotKey } from './inventory-keys.ts'
-import { batchesOfOldTable } from './inventory-upgrade.ts'
 
 const VERSION = 2
 /** Slots whose checksums share a row. */
@@ -119,10 +118,14 @@ interface State {
   readonly grownSlots: Set<number>
 }
 
+/** Yields the signed batches of a table of an earlier format, and nothing for any other directory. */
+export type OldTableReader = (directory: string) => AsyncIterable<{ batch: Batch; signed: Uint8Array }>
+
 /** Creates no file before the first batch. A damaged table is deleted, and peers supply it again. */
 export async function openInventoryTable(
   home: string,
-  warn: (text: string) => void
+  warn: (text: string) => void,
+  batchesOfOldTable: OldTableReader
 ): Promise<InventoryTable> {
   const directory = join(home, 'inventories')
   // After a power cut, the sleepers may be the only ones that could supply their inventories again.

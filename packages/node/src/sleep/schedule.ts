@@ -26,7 +26,7 @@ import { isActive, isMember, now, onlinePeers, report, type SleepState } from '.
 const PUBLISH_INTERVAL_MS = 2_000
 /** A crash loses the sightings since the last save, which is at most this share of the shortest limit. */
 const SAVES_PER_LIMIT = 12
-/** Pulls from a peer that does not serve them. It may have been starting, or else it is an older release. */
+/** Pulls from a peer that does not serve them. It may have been starting. */
 const UNSERVED_PULLS_MAX = 3
 /**
  * Interval between attempts to deliver deferred claims, besides those when a node wakes, ms. An attempt reads

@@ -1,6 +1,6 @@
 /** The files of this module in the data directory. */
 import { type DeferredClaims, openDeferredClaims } from './deferred-claims.ts'
-import { type InventoryTable, openInventoryTable } from './inventory-table.ts'
+import { type InventoryTable, type OldTableReader, openInventoryTable } from './inventory-table.ts'
 import { openPresenceFile, type PresenceFile } from './presence-file.ts'
 import { openUptimeFile, type UptimeFile } from './uptime.ts'
 
@@ -21,11 +21,12 @@ export interface SleepFiles extends SleepSettings {
 export async function openSleepFiles(
   home: string,
   settings: SleepSettings,
-  warn: (text: string) => void
+  warn: (text: string) => void,
+  batchesOfOldTable: OldTableReader
 ): Promise<SleepFiles> {
   return {
     ...settings,
-    table: await openInventoryTable(home, warn),
+    table: await openInventoryTable(home, warn, batchesOfOldTable),
     presenceFile: await openPresenceFile(home, warn),
     deferred: await openDeferredClaims(home, warn),
     uptime: await openUptimeFile(home, warn)

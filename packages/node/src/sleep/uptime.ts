@@ -79,7 +79,7 @@ export function createUptimeRecord(shell: QueryDeps, { path, saved }: UptimeFile
     observe(inContact) {
       const [{ id: self, core }, wallMs] = [shell, Date.now()]
       if (Math.abs(wallMs - (uptime.observedMs ?? 0)) > SETTLING_MS) resumedMs = wallMs
-      // A node of an older release is online without being in contact.
+      // A node that is still starting is online without being in contact.
       const online = new Set(wallMs - resumedMs > SETTLING_MS ? onlineNodes(shell) : inContact)
       online.delete(self)
       const members = [...(core.roster?.nodes.keys() ?? [])].filter((id) => id !== self)

@@ -90,7 +90,7 @@ commits('a conflicting proposal is applied once, whoever completes it', async ()
   }
 })
 
-commits('a commit of a 0.1.0 client is compared by root and recognized by id', async () => {
+commits('a commit without a base is compared by root and recognized by id', async () => {
   const { state, build, send } = bucket()
   const { base: _, ...commit } = build()
   assert.is(await codeOf(send({ ...commit, before: cidOf(Uint8Array.of(1)) })), 'REF_STALE')

@@ -21,12 +21,18 @@ paths(
         .map(({ from, to, result }) => `${[indexOf(from), indexOf(to)].sort().join('-')} ${result}`)
         .sort()
     assert.equal(await results(), ['0-1 ok', '0-2 ok', '1-2 ok'])
+    const echoed = await shellOf(at(0)).transport.ask(at(1).id, 'path-echo', new Uint8Array(4_096))
+    assert.is(echoed?.length, 4_096, 'the way back is tested too')
 
     for (const node of [at(1), at(2)]) shellOf(node).rpcHandlers.delete('test-paths')
-    assert.equal(await results(), ['0-1 ok', '0-2 ok', '1-2 untested'], 'as with nodes of 0.4.0')
+    assert.equal(
+      await results(),
+      ['0-1 ok', '0-2 ok', '1-2 untested'],
+      'as with nodes that are still starting'
+    )
 
     await at(1).stop()
-    shellOf(at(2)).rpcHandlers.set('echo', async (_from, content) => {
+    shellOf(at(2)).rpcHandlers.set('path-echo', async (_from, content) => {
       if (content.length > 1_400) throw new CairnError('UNREACHABLE', 'dropped')
       return content
     })

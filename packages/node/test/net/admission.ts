@@ -87,7 +87,7 @@ admission(
     const other = newNetwork({ open: false })
     const cases = [
       [{ ...network, secret: other.secret as string }, 'WRONG_SECRET'],
-      // The open handshake with a private network's id is what a node of 0.1.0 sends.
+      // The open handshake with a private network's id is what a node sends that is too old for the others.
       [{ id: network.id }, 'WRONG_VERSION'],
       [{}, 'WRONG_SECRET'],
       [other, 'WRONG_NETWORK'],
@@ -143,23 +143,6 @@ admission(
     }
     await until(() => member.log.length === 3, 'the member notes each')
     assert.equal(member.log, Array(3).fill(`WRONG_SECRET ${stranger.peerId.toString().slice(-4)}`))
-  })
-)
-
-admission(
-  'a node of 0.3.0 is asked to update, and the member logs the refusal',
-  scoped(async (use) => {
-    const network = newNetwork({ open: false })
-    const member = use(await openPeer(network))
-    const old = use(await openStranger())
-    const codec = struct({ version: u16, hello: privateMessages })
-    const line = lpStream(await old.dialProtocol(addressOf(member), '/cairn/hello/3'))
-    const nonce = randomBytes(32)
-    const hello = { type: 'opening', role: 'control', network: network.id, nonce, terms: undefined } as const
-    await line.write(encode(codec, { version: PROTOCOL_VERSION, hello }))
-    assert.is(decode(codec, (await line.read()).subarray()).version, 1_002)
-    await until(() => member.log.length === 1, 'the member notes it')
-    assert.equal(member.log, [`WRONG_VERSION ${old.peerId.toString().slice(-4)}`])
   })
 )
 

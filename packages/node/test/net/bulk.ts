@@ -90,7 +90,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
   )
 
   bulk(
-    'proofs are packed, but only once the server has announced that it reads them',
+    'proofs are packed, from the first push of a lane',
     scoped(async (use) => {
       const { server, client } = use(await openPair())
       client.transport.uplink.reporting.add(server.id)
@@ -104,8 +104,7 @@ for (const way of ['TLS', 'libp2p streams'] as const) {
         for (const { key } of entries) assert.ok(proofOf(key).equals(server.blocks.get(key)!.proofs[0]!))
         return client.transport.flow().pushedBytes - before
       }
-      assert.is(await push(), 6_160)
-      assert.ok((await push()) < 1_000)
+      for (const _ of ['first', 'second']) assert.ok((await push()) < 1_000)
     })
   )
 

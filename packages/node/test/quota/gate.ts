@@ -85,10 +85,9 @@ test('a refused upload gives up only its last blocks, and the others when it is 
     assert.not(await uploads.hasRefused())
   }))
 
-test('a holder of 0.5.0 reports the usage, and its outdated refusal is no quota error', () =>
+test('the refusal of a holder with an outdated account is no quota error', () =>
   withNewcomer(async (node, used, holder) => {
-    const { rpcHandlers, quotas } = shellOf(holder)
-    assert.ok(rpcHandlers.delete('charged-bytes-2'))
+    const { quotas } = shellOf(holder)
     await uploadOn(node).put(blocksOf(2, 1e6))
     await eventually(async () => Math.floor((await used()) / 1e5) === 20, 'the holder has charged the blocks')
 

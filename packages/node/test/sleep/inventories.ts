@@ -20,6 +20,7 @@ import {
 import { openCheckedTable } from '@cairn/store'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { batchesOfOldTable } from '../../src/migrations/inventory-table.ts'
 import { batchKey, HEAD_KEY } from '../../src/sleep/inventory-keys.ts'
 import { type InventoryTable, openInventoryTable } from '../../src/sleep/inventory-table.ts'
 import { createPublisher, type PublisherDeps } from '../../src/sleep/publisher.ts'
@@ -46,7 +47,7 @@ const keyOf = (n: number): BlockKey => {
 }
 
 async function tableIn(use: Use, path: string): Promise<InventoryTable> {
-  const table = await openInventoryTable(path, assert.unreachable)
+  const table = await openInventoryTable(path, assert.unreachable, batchesOfOldTable)
   use({ [Symbol.asyncDispose]: table.close })
   return table
 }

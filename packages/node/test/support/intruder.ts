@@ -49,7 +49,7 @@ export const phantoms = (count: number): Rumour[] =>
       name: undefined,
       full: false,
       http: undefined,
-      version: '0.4.0+4'
+      version: '0.6.0+4'
     }
     return { type: 'metadata', member: signMetadata(member, cryptoOf(identity)) }
   })

@@ -73,7 +73,7 @@ export async function joinStub(node: CairnNode, bulk: Partial<BulkServer>): Prom
     name: 'stub',
     full: false,
     http: undefined,
-    version: '0.4.0+4'
+    version: '0.6.0+4'
   }
   const core = createCore(
     {

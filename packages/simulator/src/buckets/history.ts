@@ -107,7 +107,7 @@ function* onNode(world: BucketWorld, host: Host, name: string, operation: Bucket
       })
       return 'ok'
   }
-  // Some listings read the root, as a library of 0.3.0 does.
+  // Some listings read the root, as a read of the whole name does.
   const readsRoot = command.type === 'list' && command.prefix === 'dir/'
   const found = yield* readsRoot ? host.readRoot(name) : host.log.read(name)
   if (found?.root === undefined) throw noSuchBucket(name)

@@ -23,9 +23,10 @@ import {
   MESSAGE_BYTES_MAX,
   type Message,
   type Core as NodeCore,
+  OLDEST_RELEASE,
   type SlotQuery,
   toUtf8,
-  withFeatures
+  versionToGossip
 } from '@cairn/core'
 import { hash256 } from '../engine/hash.ts'
 import { metadataOf, seals } from '../engine/members.ts'
@@ -72,7 +73,8 @@ export function simulateCluster(options: ClusterOptions): Cluster {
       const metadata = { ...metadataOf(node), capacity, full: capacity === 0, zone: options.zone?.(node) }
       const role = roleOf(options, node, boot)
       const directory = role === undefined || role === 'outdated' ? undefined : { joined: role === 'joined' }
-      metadata.version = options.version?.(node) ?? withFeatures('0.4.0', options.seats && 'fingerprint-sums')
+      metadata.version =
+        options.version?.(node) ?? versionToGossip(OLDEST_RELEASE, { hasSums: !options.seats })
       const crypto = { sha256: hash256, ...seals(id) }
       const config = { ...options.config, ...options.configOf?.(node) }
       const incarnation = options.incarnation?.(node, boot) ?? boot

@@ -33,7 +33,7 @@ export interface ClusterOptions extends MembersOptions {
   zone?: (node: number) => string | undefined
   /** The NAT router in front of a node, if it has one. */
   router?: ((node: number) => number | undefined) | undefined
-  /** The version that a node gossips, with its features. */
+  /** The version that a node gossips. */
   version?: (node: number) => string | undefined
   /** Per-node overrides of the settings. */
   configOf?: (node: number) => Partial<Config>
@@ -47,8 +47,8 @@ export interface ClusterOptions extends MembersOptions {
   seats?: SeatRules
   /**
    * Runs the directory of names, and makes nodes remember each other across restarts. A `founder` (or a
-   * node of an older network) may create the directory, a `joined` one expects it, and an `outdated` one runs
-   * 0.1.0. With `true`, node 0 founds the network and the others are to join it.
+   * node of an older network) may create the directory, a `joined` one expects it, and an `outdated` one has
+   * none. With `true`, node 0 founds the network and the others are to join it.
    */
   directory?: boolean | ((node: number, boot: number) => 'founder' | 'joined' | 'outdated')
 }

@@ -19,6 +19,7 @@ import {
   type MembershipAction,
   type MembershipEvent,
   members,
+  OLDEST_RELEASE,
   type PeerId,
   SIGNATURE_BYTES,
   step,
@@ -95,7 +96,7 @@ export function simulateMembers(options: MembersOptions): Members {
 export function metadataOf(node: number) {
   const addresses = [peerOf(node) as string]
   const none = { zone: undefined, name: undefined, http: undefined }
-  return { addresses, capacity: 2 ** 40, full: false, version: '0.1.0', ...none }
+  return { addresses, capacity: 2 ** 40, full: false, version: OLDEST_RELEASE, ...none }
 }
 
 /**

@@ -1,4 +1,4 @@
-/** Mutants that the bucket simulation must find. Most are faults that version 0.1.0 had. */
+/** Mutants that the bucket simulation must find. Most are faults that Cairn once had. */
 import { playBuckets } from '../buckets/chaos.ts'
 import {
   delayedBatch,

@@ -38,7 +38,8 @@ const SLOTS = [3, 300, 30_000, 60_000]
 const NODES = [0, 1, 2]
 const CLAIM = { claimant: '01'.repeat(33), sequence: 1, live: true, replicas: 3, proof: new Uint8Array(1) }
 const PERIODIC = ['compare', 'compare-sums', 'agree', 'ref-compare', 'ref-mark', 'ref-marked']
-const OLD = '0.2.0+drnxi'
+/** The version of a node that cannot compute sums, as while its store is converted. */
+const OLD = '0.6.0+'
 /** Longer than a change counts as recent. */
 const SETTLE_MS = 40_000
 

@@ -54,13 +54,13 @@ export interface SegmentRow {
   size: number
   /** Live bytes: blocks, claims and deletion markers that are still needed. */
   live: number
-  /** Bytes of blocks that were deleted or moved, and are still in the file. Releases up to 0.2.0 omit it. */
+  /** Bytes of blocks that were deleted or moved, and are still in the file. Absent in old stores. */
   dead?: number
-  /** The part of `live` that awaits collection. Only a hint: a crash or 0.2.0 may leave it outdated. */
+  /** The part of `live` that awaits collection. Only a hint: a crash may leave it outdated. */
   unclaimed?: number
   /** Number of deletion markers in the segment. */
   deletions?: number
-  /** Number of keys in its records, live or not. Releases up to 0.2.0 omit it. */
+  /** Number of keys in its records, live or not. Absent in old stores. */
   keys?: number
   sealed: boolean
   /** Time of the last complete scrub, ms since 1970; 0 if never. */
@@ -102,8 +102,8 @@ type StoredState = CatalogState & { summaries?: number }
 
 /**
  * The version of the entries that are derived from the rows, which every batch records in the state. An
- * earlier release records its own, and so reveals that it has left them outdated. Version 1, of 0.2.0, has
- * only the saved `sorted` summaries.
+ * earlier release records its own, and so reveals that it has left them outdated. Version 1 has only the
+ * saved `sorted` summaries.
  */
 const SUMMARIES_VERSION = 3
 /** Lookups of up to this many rows take about 50 µs and run synchronously. */

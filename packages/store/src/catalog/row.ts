@@ -266,7 +266,7 @@ export function rowStat(key: BlockKey, row: Row | undefined): RowStat | undefine
 
 /**
  * Whether the row has live claims, but no block. It must count as absent, or repair would take the block for
- * stored. A lost segment leaves such rows, and so did the compaction of releases up to 0.5.1.
+ * stored. A lost segment leaves such rows, and an old store may have some from a compaction.
  */
 export function isOrphaned({ block, claims }: Row): boolean {
   return block === undefined && !isUnclaimed(claims)

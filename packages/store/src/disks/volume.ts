@@ -28,8 +28,8 @@ export interface Volume extends Store {
   readonly identity: Readonly<Identity>
   readonly created: boolean
   /**
-   * Set while a store of 0.2.0 is converted, and only its `sorted` summaries are available without reading
-   * every row. Resolves at the end.
+   * Set while the index of an old store is converted, and only its `sorted` summaries are available without
+   * reading every row. Resolves at the end.
    */
   readonly upgrading: Promise<void> | undefined
   releaseBallast(): Promise<void>

@@ -3,10 +3,9 @@
  * and the segment monitor. Compaction and the scrub are rate-limited and resume after a restart.
  */
 import type { ScrubStatus } from '@cairn/blocks'
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import { verifyTables } from '../catalog/index-tables.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
-import { convertOne } from './claim-conversion.ts'
 import { compactOne, purgeSegments } from './compact.ts'
 import type { CompactContext } from './evacuate.ts'
 import { RateLimiter } from './rate-limiter.ts'
@@ -31,7 +30,8 @@ export interface BackgroundContext
     Omit<MonitorContext, 'freeSpace'> {
   segments: ScrubContext['segments']
   compactBytesPerSecond: number
-  unsignedOwner?: () => PeerId | undefined
+  /** One step of a migration, when nothing needs compaction. Resolves with false if there is none. */
+  migrateOne(context: CompactContext): Promise<boolean>
   /** Wall clock for the stored scrub times, ms since 1970. */
   nowMs: () => number
   onError: (error: CairnError) => void
@@ -234,9 +234,7 @@ export class Background {
   }
 
   async #compactOne(context: CompactContext): Promise<boolean> {
-    if (await compactOne(context)) return true
-    const owner = this.#context.unsignedOwner?.()
-    return owner !== undefined && (await convertOne(context, owner))
+    return (await compactOne(context)) || (await this.#context.migrateOne(context))
   }
 
   async #scrub(): Promise<number> {

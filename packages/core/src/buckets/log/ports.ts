@@ -156,13 +156,9 @@ export const LOG_LIMITS = {
   abandonedMs: 6_000,
   /** A checkpoint is due after this time, ms, or with this many bytes of entries. */
   checkpointMs: 2_000,
-  checkpointBytes: 512 * 1024,
-  /** @deprecated The first write opens a log. */
-  busyCommits: 4,
-  /** @deprecated An idle log stays open. */
-  idleMs: 2_000
+  checkpointBytes: 512 * 1024
 }
-export type LogLimits = Omit<typeof LOG_LIMITS, 'busyCommits' | 'idleMs'>
+export type LogLimits = typeof LOG_LIMITS
 
 /** Uncommitted entries of a log: two nodes' pipelines. Further batches share the next entry. */
 export const PIPELINE_ENTRIES_MAX = 64

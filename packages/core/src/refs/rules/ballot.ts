@@ -14,7 +14,7 @@ import { compareRefs, majorityOf, type RefRecord, votersAfter } from './record.t
 /** Bytes of the random id of one start. A restored disk must not repeat one. */
 export const START_BYTES = 8
 
-/** Limit on the boot counters that 0.2.0 stored with a ref. They are read and dropped. */
+/** Limit on the boot counters in the stored state of a ref. They are read and dropped. */
 const BOOTS_MAX = 64
 
 /** The floor of a voter that has lost state, until it has copied the name from enough of the other voters. */

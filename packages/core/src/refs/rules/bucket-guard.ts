@@ -16,7 +16,7 @@ export const COUNTED_MARK = 'bucket.counted'
 /** Metadata key of a bucket that was created unencrypted. It tells so when all its blocks are lost. */
 export const PLAIN_MARK = 'bucket.plain'
 
-/** Metadata key with the epoch and sequence of the last checked record. Older nodes only copy it. */
+/** Metadata key with the epoch and sequence of the last checked record. */
 const CHECKED_MARK = 'bucket.checked'
 
 const FEATURES: Readonly<Record<string, string>> = { quota: 'a quota', versioning: 'versioning' }
@@ -35,7 +35,9 @@ export const isMarked = (metadata: Readonly<Record<string, string>>): boolean =>
 
 export function writtenByNodesOnly(name: string): CairnError {
   const message = `${fromRefName(name)} has versioning or a quota, so only a node can write to it`
-  return new CairnError('WRONG_VERSION', message, { hint: 'upgrade the library to 0.2.0 or later' })
+  return new CairnError('WRONG_VERSION', message, {
+    hint: 'write its objects by key, with the library or an S3 client'
+  })
 }
 
 /**
@@ -96,7 +98,7 @@ export function checkRestrictedUpdate(before: ReplicatedFields | undefined, next
   )
 }
 
-/** True if a node that does not know the guard has signed a record that the guard would refuse. */
+/** True if the record was signed without the guard, which would refuse it. */
 export function skipsGuard(before: GuardedFields | undefined, next: GuardedFields): boolean {
   return markOf(next, CHECKED_MARK) !== rankOf(next) && !isHarmless(before, next)
 }

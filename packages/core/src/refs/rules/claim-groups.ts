@@ -14,7 +14,7 @@ import { CLAIM_GROUP_NAME_PREFIX } from './system-names.ts'
 /** The label of a backup state: the backup's name, the day, and the hour, minute and second in UTC. */
 export const BACKUP_STATE_LABEL = /^(.+)@(\d{4}-\d\d-\d\d)T(\d\d)(\d\d)(\d\d)$/s
 
-/** A pin lists its group among its uploads, so that older nodes preserve it. No upload id starts so. */
+/** A pin lists its group among its uploads, with this prefix. No upload id starts so. */
 const ID_PREFIX = '0'.repeat(16)
 const HASH_BYTES = 24
 

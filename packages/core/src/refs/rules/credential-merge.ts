@@ -1,8 +1,8 @@
 /**
  * Merge of a fork of the S3 keys and tokens, as a remove-wins set: a credential stays if either side has it,
- * and its side has seen every revocation of its id. A revocation leaves a tombstone. Releases up to 0.6.0 may
- * leave none, so a credential that they wrote is never taken from a fork: its absence from the current side
- * may be a revocation.
+ * and its side has seen every revocation of its id. A revocation leaves a tombstone. A credential without the
+ * key `TOMBSTONES` may have been revoked without one, so it is never taken from a fork: its absence from the
+ * current side may be a revocation.
  */
 
 /** Metadata key of an entry: the creation time, which tells a credential from a later one with its id. */

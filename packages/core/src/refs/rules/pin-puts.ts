@@ -36,8 +36,8 @@ export function hasUnseenPut(puts: string | undefined, seenPuts: string | undefi
 }
 
 /**
- * Whether their puts prove that `best` does not descend from the record, which ranks lower. Releases up to
- * 0.5.1 drop the list, so it proves nothing about the time before its first put.
+ * Whether their puts prove that `best` does not descend from the record, which ranks lower. An ancestor may
+ * have dropped the list, so it proves nothing about the time before its first put.
  */
 export function hasDivergedPut(record: RefRecord, best: RefRecord): boolean {
   const putsOf = (metadata: RefMetadata) => metadata.find(({ key }) => key === PUTS_KEY)?.value

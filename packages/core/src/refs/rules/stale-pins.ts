@@ -1,7 +1,7 @@
 /**
  * Pins across a partition. A pin is updated and removed without a quorum if need be, so a node's record of
  * it may be stale. When the sides meet, a removal ends the pin that it has seen, but not a put that it has
- * not seen. The records list their puts (`pin-puts.ts`). Those of releases up to 0.5.1 do not, and are
+ * not seen. The records list their puts (`pin-puts.ts`). Stored records without that list are
  * compared by their title, time of creation and upload.
  */
 import { hasUnseenPut, PUTS_KEY } from './pin-puts.ts'

@@ -7,9 +7,9 @@ import { type LeaseRenewal, openLabel, openName, type RenewedOwner } from '@cair
 import { CairnError, KEYS_BUCKET, type PeerId } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'
+import { isEscrow } from '../names/key-escrow.ts'
+import type { Pins } from '../names/pins.ts'
 import type { Shell } from '../shell/shell.ts'
-import { isEscrow } from './key-escrow.ts'
-import type { Pins } from './pins.ts'
 
 type OrphansDeps = Pick<Shell, 'id' | 'refs' | 'secrets' | 'usable' | 'nameOf'>
 

@@ -1,6 +1,7 @@
 /**
- * The upgrade of an inventory table of version 1, whose census knows no claims. Its signed batches are
- * applied to a new table, because their origins may be asleep. If that is interrupted, peers supply the rest.
+ * The upgrade of an inventory table of version 1, which 0.6.0 wrote, and whose census knows no claims. Its
+ * signed batches are applied to a new table, because their origins may be asleep. If that is interrupted,
+ * peers supply the rest.
  */
 import { rename, rm } from 'node:fs/promises'
 import {
@@ -15,7 +16,7 @@ import {
   varint
 } from '@cairn/core'
 import { openCheckedTable } from '@cairn/store'
-import { batchKey, HEAD_KEY } from './inventory-keys.ts'
+import { batchKey, HEAD_KEY } from '../sleep/inventory-keys.ts'
 
 const OLD_VERSION = 1
 /** The census follows these fields. */

@@ -13,15 +13,12 @@ const files = suite('released files')
 const json = (fields: object): string => `${JSON.stringify({ version: 1, ...fields }, undefined, 2)}\n`
 
 files(
-  'the upload rate applies before any other node is online, and a level that was never raised does not',
+  'the upload rate applies before any other node is online',
   scoped(async (use) => {
     const net = use(await openNodes(2))
-    const network = net.at(0).network.id
     await net.stopAll()
-    await writeFile(join(net.home(0), 'protocol.json'), json({ network, level: 3 }))
     await writeFile(join(net.home(0), 'upload-rate.json'), json({ bytesPerSecond: 125_000 }))
     const node = await net.restart(0)
-    assert.is((await node.status()).protocol?.level, 4)
     assert.is(node.lending().bytesPerSecond, 125_000)
   })
 )

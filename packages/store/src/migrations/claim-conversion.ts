@@ -5,16 +5,20 @@
  */
 import { type PeerId, withoutSignature } from '@cairn/core'
 import type { SegmentRow } from '../catalog/catalog.ts'
+import { dropSegment, isScarce, PURGE_AMPLIFICATION } from '../maintenance/compact.ts'
+import { type CompactContext, evacuate } from '../maintenance/evacuate.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { scanSegment } from '../segments/scan.ts'
-import { dropSegment, isScarce, PURGE_AMPLIFICATION } from './compact.ts'
-import { type CompactContext, evacuate } from './evacuate.ts'
 
 /** A conversion may add bytes at first, so it needs this fraction of the capacity to be free. */
 const FREE_MIN = 1 / 16
 
-/** Converts the oldest segment that may have signed claims. Returns false if none can be converted now. */
-export async function convertOne(context: CompactContext, owner: PeerId): Promise<boolean> {
+/**
+ * Converts the oldest segment that may have signed claims. Returns false if none can be converted now.
+ * @param owner the key whose claims need no signature, if there is one
+ */
+export async function convertClaims(context: CompactContext, owner: PeerId | undefined): Promise<boolean> {
+  if (owner === undefined) return false
   const { segments, writer, freeSpace, limiter } = context
   const [segment, row] = [...segments].find(([, { converted }]) => !converted) ?? []
   if (segment === undefined || row === undefined) return false
