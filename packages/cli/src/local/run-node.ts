@@ -119,7 +119,7 @@ async function runUntilStopped(plan: NodePlan, { out, signal }: RunOptions): Pro
       next = { ...lasting, ...after, before, port: portOf(servers.api.url) }
       stopped.resolve('the web UI has changed the settings')
     }
-    const onStop = () => stopped.resolve('asked to stop')
+    const onStop = () => stopped.resolve('stop requested')
     const servers = await runServers(node, plan, { out: log, onStop, restart })
     const { api, files, links, s3, tls } = servers
     try {
