@@ -47,6 +47,8 @@ interface Job {
   planned: boolean
   /** It writes only tombstones, which even a full store accepts, because they lead to free space. */
   onlyTombstones: boolean
+  /** It writes no block. */
+  onlyClaims: boolean
   retried: boolean
 }
 
@@ -139,6 +141,7 @@ export class Writer {
         pendingGroups: 0,
         planned: false,
         onlyTombstones: false,
+        onlyClaims: false,
         retried: false
       })
       this.#running ??= this.#run()
@@ -249,6 +252,7 @@ export class Writer {
       // smaller than the record.
       const neededBytes = effects.length === 0 ? 0 : 2 * bytes - payloadBytes(effects) + 4 * ALIGN_BYTES
       job.onlyTombstones = effects.every(isTombstoneOnly)
+      job.onlyClaims = effects.every((effect) => effect.bytes === undefined)
       if (neededBytes > 0 && !this.#context.freeSpace.admits(neededBytes, purposeOf(job))) {
         const { diskFull, capacity } = this.#context.freeSpace
         throw diskFull ? diskFullError() : fullError(capacity)
@@ -344,7 +348,7 @@ export class Writer {
     if (error.code === 'READ_ONLY') this.#failure.readOnly = true
     const mayRetry = error.code === 'FULL' && (await freeSpace.release(files.directory).catch(() => false))
     for (const job of failed.reverse()) {
-      if (mayRetry && purposeOf(job) !== 'store' && !job.retried)
+      if (mayRetry && !['store', 'claim'].includes(purposeOf(job)) && !job.retried)
         this.#queue.unshift({ ...job, pendingGroups: 0, planned: false, retried: true })
       else job.reject(error)
     }
@@ -427,6 +431,9 @@ function isTombstoneOnly({ bytes, claims }: Effect): boolean {
   return bytes === undefined && claims.every(({ claim }) => !claim.live)
 }
 
-function purposeOf({ urgent, onlyTombstones, reserve }: Job): Purpose {
-  return urgent ? 'free' : onlyTombstones ? 'end' : reserve ? 'delete' : 'store'
+function purposeOf({ urgent, onlyTombstones, onlyClaims, reserve }: Job): Purpose {
+  if (urgent) return 'free'
+  if (onlyTombstones) return 'end'
+  if (reserve) return 'delete'
+  return onlyClaims ? 'claim' : 'store'
 }

@@ -53,8 +53,11 @@ const TOMBSTONE_RESERVE = 1 / 256
  */
 const BORROWED = 1 / 4
 
-/** Purpose of a write: new data, the tree nodes of a delete, tombstones, or freeing space at once. */
-export type Purpose = 'store' | 'delete' | 'end' | 'free'
+/**
+ * Purpose of a write: new data, claims on stored blocks, the tree nodes of a delete, tombstones, or freeing
+ * space at once.
+ */
+export type Purpose = 'store' | 'claim' | 'delete' | 'end' | 'free'
 
 export class FreeSpace {
   readonly capacity: number
@@ -114,6 +117,15 @@ export class FreeSpace {
     return Math.max(0, this.#unreserved - this.capacity * TOMBSTONE_RESERVE)
   }
 
+  /**
+   * A copy is lost if its old claim ends and the new one is refused, so claims may use a part of the reserve
+   * for tombstones. They leave at least half of it, and half of what deletes may borrow.
+   */
+  get #freeForClaims(): number {
+    const reserve = this.capacity * TOMBSTONE_RESERVE
+    return this.#unreserved - reserve + Math.min(reserve, this.segmentBytesMax * BORROWED) / 2
+  }
+
   get #unreserved(): number {
     return this.#ballast === 0 ? 0 : this.capacity - this.#reserve - this.used
   }
@@ -145,6 +157,7 @@ export class FreeSpace {
     else if (this.free > 0) this.#isUsingReserve = false
     if (purpose === 'end') return this.#admitsTombstones(bytes, 0)
     if (purpose === 'delete') return this.#admitsTombstones(bytes, this.capacity * TOMBSTONE_RESERVE)
+    if (purpose === 'claim' && bytes > this.free && bytes <= this.#freeForClaims) return true
     const admitted = bytes <= this.free
     if (!admitted) this.#refused = bytes
     else if (bytes >= this.#refused) this.#refused = 0

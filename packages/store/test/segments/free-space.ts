@@ -47,6 +47,19 @@ groups('a full store accepts tombstones, and keeps the reserve for compaction', 
   })
 )
 
+groups('a full store accepts claims on its blocks, and leaves space for tombstones and deletes', () =>
+  withFreeSpace(CAPACITY_MIN, async (capacity) => {
+    capacity.segments = capacity.free
+    assert.is(capacity.admits(1_000, 'store'), false)
+    assert.is(capacity.admits(60_000, 'claim'), true)
+    assert.is(capacity.full, true)
+    capacity.segments += 60_000
+    assert.is(capacity.admits(10_000, 'claim'), false)
+    assert.is(capacity.admits(60_000, 'end'), true)
+    assert.is(capacity.admits(500_000, 'delete'), true)
+  })
+)
+
 groups('deletes borrow part of the reserve, and leave space for their tombstones', () =>
   withFreeSpace(CAPACITY_MIN, async (capacity) => {
     capacity.segments = capacity.free
