@@ -141,6 +141,8 @@ export function onClaimsTaken(
       outcome === 'taken' ? digest !== UNKNOWN_CLAIMS : outcome === 'partly' && merged === digest
     if (isMerged) rememberClaims(peer, key, { digest, taken: true })
     if (outcome !== 'revived' || !mayFetch(holders, reconciler.self, slotOf(key), replicas)) continue
+    // A digest comes from a listing, which the headroom has allowed. Other blocks wait for such a listing.
+    if (digest === UNKNOWN_CLAIMS && reconciler.isNearlyFull) continue
     want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
   }
 }

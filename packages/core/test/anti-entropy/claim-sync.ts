@@ -9,7 +9,8 @@ import {
   onClaimsTaken,
   onMoreClaims,
   onNoticeLookupResult,
-  type TakeOutcome
+  type TakeOutcome,
+  UNKNOWN_CLAIMS
 } from '../../src/anti-entropy/claim-sync.ts'
 import type { Claimed } from '../../src/anti-entropy/messages.ts'
 import { createReconciler, forgetMergedClaims } from '../../src/anti-entropy/reconciler.ts'
@@ -113,6 +114,17 @@ claiming('fetches a collected block that has a live claim again', () => {
   claimSyncTick(state)
   onClaimsTaken(state, around, { transfer: 1, outcomes: outcome(1, 'revived') }, 0)
   assert.equal([...(around.fetches.wants.byKey.get(keyIn(1))?.sources ?? [])], [peer(1)])
+})
+
+claiming('a nearly full member fetches such a block only if a listing has shown it', () => {
+  for (const digest of [DIGEST, UNKNOWN_CLAIMS]) {
+    const { state, around } = context()
+    around.reconciler.isNearlyFull = true
+    claimsDiffer(state, peer(1), [claimed(1, digest)])
+    claimSyncTick(state)
+    onClaimsTaken(state, around, { transfer: 1, outcomes: outcome(1, 'revived') }, 0)
+    assert.is(around.fetches.wants.byKey.has(keyIn(1)), digest === DIGEST)
+  }
 })
 
 claiming('on a notice, fetches only unmerged claims on known blocks', () => {
