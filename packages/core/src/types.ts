@@ -76,7 +76,11 @@ export type CoreEvent =
   | { type: 'list-failed'; token: number }
   /** The store's listings of the requested slots, in request order. */
   | { type: 'listed'; token: number; lists: readonly (readonly (Listed & { replicas: number })[])[] }
-  | { type: 'lookup-result'; token: number; found: ReadonlyMap<BlockKey, { claims: string; held: boolean }> }
+  | {
+      type: 'lookup-result'
+      token: number
+      found: ReadonlyMap<BlockKey, { claims: string; held: boolean; isUnclaimed?: boolean }>
+    }
   /** A local replica was corrupt and has been quarantined. */
   | { type: 'lost'; key: BlockKey; replicas: number }
   /** An operator has declared these nodes lost for good. Nothing waits for them any more. */

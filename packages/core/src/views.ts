@@ -181,6 +181,7 @@ export function surveyContext(core: Core, nowMs: number): SurveyContext {
     nowMs,
     slackMs: requestSlackMs(core.membership.probing.roundTrips),
     inFlight: () => blocksInFlight(core.writes),
+    isFull: core.holders.standing.get(core.self)?.full === true,
     tallyOf: (without) => ownTally(core, nowMs, without),
     atRiskOf: (without) => atRiskPartitions(core, new Set(without))
   }

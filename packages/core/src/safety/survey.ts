@@ -89,10 +89,15 @@ export type SurveyAction =
   | { type: 'rpc'; request: number; token: number; to: PeerId }
   | { type: 'queried'; request: number; silent: PeerId[] }
 
+interface FoundBlock {
+  held: boolean
+  isUnclaimed?: boolean
+}
+
 /** The store's reply to `look-up` or `list-slots`. */
 interface FromStore {
   token: number
-  found?: ReadonlyMap<BlockKey, { held: boolean }>
+  found?: ReadonlyMap<BlockKey, FoundBlock>
   lists?: readonly (readonly (Listed & { replicas: number })[])[]
 }
 
@@ -112,6 +117,7 @@ export interface SurveyContext {
   nowMs: number
   /** The blocks that puts through this node are still delivering. */
   inFlight?(): ReadonlySet<BlockKey>
+  isFull?: boolean
   tallyOf(without: readonly PeerId[]): Tally
   /** Sorted partitions that would have no holder left. */
   atRiskOf(without: readonly PeerId[]): readonly Partition[]
@@ -197,7 +203,7 @@ function checkLength<T>(items: readonly T[], max: number, what: string): T[] {
 /** Handles a peer's query, or its answer to one of ours. */
 export function onSurveyMessage(
   surveys: Surveys,
-  context: Pick<SurveyContext, 'tallyOf' | 'atRiskOf' | 'inFlight'>,
+  context: Pick<SurveyContext, 'tallyOf' | 'atRiskOf' | 'inFlight' | 'isFull'>,
   from: PeerId,
   message: Message
 ): SurveyAction[] {
@@ -225,9 +231,12 @@ export function onSurveyMessage(
     const isRequested = token >= WITH_IN_FLIGHT && token < IN_FLIGHT
     const inFlight = isRequested ? context.inFlight?.() : undefined
     const isInFlight = (key: BlockKey) => inFlight?.has(key)
+    // An unclaimed copy gets the asker's claim within seconds, unless this node has no space for that.
+    const needsClaim = isRequested && context.isFull === true
+    const isCopy = (block?: FoundBlock) => block?.held === true && !(needsClaim && block.isUnclaimed)
     return [
       ...(keys.some(isInFlight) ? answer(IN_FLIGHT, isInFlight) : []),
-      ...requestFromStore(lookups, lookup, ({ found }) => answer(0, (key) => found?.get(key)?.held))
+      ...requestFromStore(lookups, lookup, ({ found }) => answer(0, (key) => isCopy(found?.get(key))))
     ]
   }
   const remaining = context.atRiskOf(message.without).filter((partition) => partition >= message.from)

@@ -4,6 +4,7 @@ import type { BlockKey, PeerId } from '../../src/base/block.ts'
 import { DATA_LIMITS } from '../../src/base/limits.ts'
 import { onStoreAnswer } from '../../src/base/store-requests.ts'
 import { QUERIES_MAX, QUERY_TIMEOUT_MS, queriesForget, queriesTick } from '../../src/safety/fan-out.ts'
+import { WITH_IN_FLIGHT } from '../../src/safety/recount.ts'
 import type { Tally } from '../../src/safety/replica-count.ts'
 import {
   createSurveys,
@@ -115,6 +116,21 @@ survey('an inquiry names the holders of each key', () => {
     assert.equal(holders.get(KEYS[8] as BlockKey), [peer(1)])
     assert.is(holders.get(KEYS[9] as BlockKey), undefined)
   }
+})
+
+survey('a full node does not offer its unclaimed blocks to a recount', () => {
+  const heldFor = (token: number, isFull: boolean) => {
+    const surveys = createSurveys(peer(0))
+    const inquiry = { type: 'inquiry' as const, token, keys: KEYS.slice(0, 2) }
+    const [lookup] = onSurveyMessage(surveys, { ...contextOf(0), isFull }, peer(1), inquiry)
+    const blocks = new Map(inquiry.keys.map((key, i) => [key, { held: true, isUnclaimed: i === 1 }]))
+    const result = { token: (lookup as SurveyAction & { type: 'look-up' }).token, found: blocks }
+    const [answer] = onStoreAnswer(surveys.lookups, result, undefined)
+    return answer?.type === 'send' && answer.message.type === 'inquired' ? answer.message.held[0] : undefined
+  }
+  assert.is(heldFor(WITH_IN_FLIGHT + 1, true), 0b01)
+  assert.is(heldFor(WITH_IN_FLIGHT + 1, false), 0b11, 'it can still store the claim')
+  assert.is(heldFor(1, true), 0b11, 'a search for lost blocks takes any copy')
 })
 
 survey('an answer of the wrong length is read only as far as it is valid', () => {

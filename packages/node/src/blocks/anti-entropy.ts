@@ -67,13 +67,17 @@ function entriesOf({ crypto }: AntiEntropyDeps, heads: readonly BlockHead[]) {
 }
 
 export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookupAction): Promise<void> {
-  const found = new Map<BlockKey, { claims: string; held: boolean }>()
+  const found = new Map<BlockKey, { claims: string; held: boolean; isUnclaimed: boolean }>()
   // An unknown block counts as absent. A block that is fetched without need costs one transfer.
   const heads = await attempt(shell, 'cannot look up blocks', () => shell.store.knownHeads(keys))
   for (const head of heads ?? []) {
     if (head === undefined) continue
     const { key, claims, held } = head
-    found.set(key, { claims: claimsDigest(claims, shell.crypto.sha256), held })
+    found.set(key, {
+      claims: claimsDigest(claims, shell.crypto.sha256),
+      held,
+      isUnclaimed: isUnclaimed(claims)
+    })
   }
   shell.dispatch({ type: 'lookup-result', token, found })
 }

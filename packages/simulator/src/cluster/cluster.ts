@@ -20,6 +20,7 @@ import {
   enqueue,
   type HeldClaim,
   isInRange,
+  isUnclaimed,
   MESSAGE_BYTES_MAX,
   type Message,
   type Core as NodeCore,
@@ -295,7 +296,10 @@ const ACTS: Acts = {
     later(cluster, node, SYNC_MS, () => {
       const known = knownOf(diskOf(cluster, node), cluster.unreadable.has(node) ? [] : keys)
       const found = [...known].map(([key, { claims, held }]) => {
-        return [key, { claims: claimsDigest(claims, hash256), held }] as const
+        return [
+          key,
+          { claims: claimsDigest(claims, hash256), held, isUnclaimed: isUnclaimed(claims) }
+        ] as const
       })
       feed(cluster, node, { type: 'lookup-result', token, found: new Map(found) })
     }),
