@@ -3,6 +3,7 @@
  * backpressure, and each thread computes a subset of the digests over it. Short contents are hashed inline.
  */
 
+import { hash } from 'node:crypto'
 import { availableParallelism } from 'node:os'
 import { CairnError } from '@cairn/core'
 import type { HashPool } from '../hashing/pool.ts'
@@ -10,7 +11,6 @@ import type { HashWorker } from '../hashing/worker.ts'
 import { copyInto } from '../memory/copy.ts'
 import { acquireThreads, type DigestThreads, releaseThreads, THREADS_MAX } from './digest-threads.ts'
 import { DIGEST_NAMES, type Digester, type DigestName, type Digests } from './digests.ts'
-import { hashing, hashNow, isNative } from './hashing.node.ts'
 
 /** The digests that a put computes by default. */
 export const DEFAULT_DIGESTS: readonly DigestName[] = ['md5', 'sha1', 'sha256', 'sha512']
@@ -42,7 +42,7 @@ function measureCosts(): ReadonlyMap<DigestName, number> {
   const best = (name: DigestName): number => {
     const times = Array.from({ length: SAMPLES }, () => {
       const startMs = performance.now()
-      hashNow(name, sample)
+      hash(name, sample)
       return performance.now() - startMs
     })
     return Math.min(...times)
@@ -77,33 +77,12 @@ interface OpenPiece {
 }
 
 export function openDigester(names: readonly DigestName[]): Digester {
-  if (!names.every((name) => isNative(name))) return inlineDigester(names)
   const digester = new ThreadDigester(names)
   return {
     update: (bytes) => digester.update(bytes),
     updateNow: (bytes) => digester.updateNow(bytes),
     end: () => digester.end(),
     close: () => digester.close()
-  }
-}
-
-/** For hashes that OpenSSL refuses: their JavaScript fallback is not available in the threads. */
-function inlineDigester(names: readonly DigestName[]): Digester {
-  const start = () => names.map((name) => ({ name, hash: hashing(name) }))
-  let hashes = start()
-  const updateNow = (bytes: Uint8Array): boolean => {
-    for (const { hash } of hashes) hash.update(bytes)
-    return true
-  }
-  return {
-    updateNow,
-    update: async (bytes) => void updateNow(bytes),
-    async end() {
-      const done = hashes
-      hashes = start()
-      return Object.fromEntries(done.map(({ name, hash }) => [name, hash.digest()]))
-    },
-    async close() {}
   }
 }
 
@@ -274,7 +253,7 @@ class ThreadDigester implements Digester {
 
 function hashAll(names: readonly DigestName[], bytes: Uint8Array): Digests {
   const digests: { [name in DigestName]?: string } = {}
-  for (const name of names) digests[name] = hashNow(name, bytes)
+  for (const name of names) digests[name] = hash(name, bytes)
   return digests
 }
 

@@ -13,7 +13,6 @@ import {
   parseDigestNames
 } from '../../src/digests/digests.ts'
 import { openDigester as openOnWeb } from '../../src/digests/digests.web.ts'
-import { hashing, hashNow } from '../../src/digests/hashing.node.ts'
 import { liveBytes } from '../support/live-bytes.ts'
 
 const digests = suite('digests')
@@ -191,19 +190,6 @@ digests('are parsed with their algorithm, and unknown names are refused with a h
     assert.throws(call, (error: unknown) => {
       return CairnError.is(error, 'BAD_REQUEST') && message.test(error.message) && error.hint !== undefined
     })
-  }
-})
-
-digests('a digest that OpenSSL refuses, like MD5 under FIPS, is still computed', () => {
-  const refuses = (): never => {
-    throw Object.assign(new Error('digital envelope routines::unsupported'), {
-      code: 'ERR_OSSL_EVP_UNSUPPORTED'
-    })
-  }
-  for (const name of DIGEST_NAMES) {
-    const plain = hashing(name, refuses)
-    for (const char of 'abc') plain.update(Buffer.from(char))
-    assert.equal([plain.digest(), hashNow(name, Buffer.from('abc'), refuses)], [ABC[name], ABC[name]])
   }
 })
 
