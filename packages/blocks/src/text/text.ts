@@ -1,12 +1,9 @@
 /**
- * Decoding of text files in UTF-8 or UTF-16, with or without a byte-order mark. In lists of file names,
+ * Decoding of text files: UTF-16 if a byte-order mark says so, and otherwise UTF-8. In lists of file names,
  * invalid bytes are preserved.
  */
 import { CairnError } from '@cairn/core'
 import { textOfName } from './raw-names.ts'
-
-/** Sample size for detecting UTF-16 without a BOM, where every other byte of Latin text is zero. */
-const SAMPLE_BYTES = 1024
 
 export interface TextOptions {
   /** The name of the text in error messages. */
@@ -15,18 +12,26 @@ export interface TextOptions {
   names?: boolean
 }
 
-/** @throws CairnError BAD_REQUEST if the bytes are neither UTF-8 nor UTF-16 */
+/** @throws CairnError BAD_REQUEST for any other encoding */
 export function decodeText(bytes: Uint8Array, { what, names = false }: TextOptions): string {
   const encoding = encodingOf(bytes)
+  let text: string
   try {
-    return withLines(new TextDecoder(encoding, { fatal: true }).decode(bytes))
+    text = new TextDecoder(encoding, { fatal: true }).decode(bytes)
   } catch (cause) {
-    if (names && encoding === 'utf-8') return textOfName(bytes)
-    throw new CairnError('BAD_REQUEST', `${what} is neither UTF-8 nor UTF-16`, {
-      cause,
-      hint: 'open it in an editor, and save it as UTF-8'
-    })
+    if (!names || encoding !== 'utf-8') throw unknownEncoding(what, cause)
+    text = textOfName(bytes)
   }
+  // UTF-16 without the mark is often valid UTF-8, with a zero beside each letter.
+  if (text.includes('\0')) throw unknownEncoding(what)
+  return withLines(text)
+}
+
+function unknownEncoding(what: string, cause?: unknown): CairnError {
+  return new CairnError('BAD_REQUEST', `${what} is neither UTF-8 nor UTF-16 with a byte-order mark`, {
+    cause,
+    hint: 'open it in an editor, and save it as UTF-8'
+  })
 }
 
 /** Treats a lone CR as a line break, as in exports for classic Mac OS. */
@@ -34,14 +39,7 @@ function withLines(text: string): string {
   return text.includes('\n') ? text : text.replaceAll('\r', '\n')
 }
 
-function encodingOf(bytes: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
-  const [first = 0, second = 0] = bytes
+function encodingOf([first, second]: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' {
   if (first === 0xff && second === 0xfe) return 'utf-16le'
-  if (first === 0xfe && second === 0xff) return 'utf-16be'
-  const zeros = [0, 0]
-  const sample = bytes.subarray(0, SAMPLE_BYTES)
-  for (const [i, byte] of sample.entries()) if (byte === 0) zeros[i & 1] = (zeros[i & 1] as number) + 1
-  const [even = 0, odd = 0] = zeros
-  if (4 * odd > sample.length && even === 0) return 'utf-16le'
-  return 4 * even > sample.length && odd === 0 ? 'utf-16be' : 'utf-8'
+  return first === 0xfe && second === 0xff ? 'utf-16be' : 'utf-8'
 }

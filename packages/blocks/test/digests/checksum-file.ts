@@ -107,18 +107,21 @@ files('any list round-trips in every encoding that editors save', () => {
   )
 })
 
-files('UTF-16 without a BOM is detected; invalid bytes are kept as names or refused', () => {
+files('UTF-16 without a BOM is refused; invalid bytes are kept as names or refused', () => {
   const what = 'SUMS'
-  assert.is(decodeText(Buffer.from('a = 1\n', 'utf16le'), { what }), 'a = 1\n')
-  assert.is(decodeText(Buffer.from('a = 1\n', 'utf16le').swap16(), { what }), 'a = 1\n')
+  const isRefusal = (error: unknown) =>
+    CairnError.is(error, 'BAD_REQUEST') && /SUMS is neither .* byte-order mark/.test(error.message)
+  for (const names of [false, true]) {
+    for (const text of ['a = 1\n', 'café\n']) {
+      assert.throws(() => decodeText(Buffer.from(text, 'utf16le'), { what, names }), isRefusal)
+      assert.throws(() => decodeText(Buffer.from(text, 'utf16le').swap16(), { what, names }), isRefusal)
+    }
+  }
   assert.is(decodeText(new Uint8Array(0), { what }), '')
   assert.is(decodeText(Buffer.from('a\rb\r'), { what }), 'a\nb\n')
   const latin = Buffer.from('caf\xe9', 'latin1')
   assert.is(decodeText(latin, { what, names: true }), 'caf\uefe9')
-  assert.throws(
-    () => decodeText(latin, { what }),
-    (error: unknown) => CairnError.is(error, 'BAD_REQUEST') && /SUMS is neither/.test(error.message)
-  )
+  assert.throws(() => decodeText(latin, { what }), isRefusal)
 })
 
 files.run()
