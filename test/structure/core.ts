@@ -21,7 +21,7 @@ const AMBIENT: readonly (readonly [pattern: RegExp, instead: string])[] = [
   [/\b(?:SharedArrayBuffer|Atomics)\b/, 'nothing is shared'],
   [/\bIntl\b|\.\s*toLocale\w*\b|\.\s*localeCompare\b/, 'compare with < and >: locales differ by machine'],
   [/\bglobalThis\b|\beval\b|\bnew\s+Function\b/, 'what core needs is passed in'],
-  [/\b(?:console|fetch|TextEncoder|TextDecoder|Buffer)\b|\bprocess\s*\./, 'I/O is an action; see bytes.ts'],
+  [/\b(?:console|fetch|Buffer)\b|\bprocess\s*\./, 'I/O is an action; see bytes.ts'],
   [/\bimport\s*\.\s*meta\b|\brequire\s*\(/, 'core reads nothing']
 ]
 

@@ -8,8 +8,6 @@ import { concat, fromUtf8, toUtf8 } from '@cairn/core'
 /** Characters that stand for a byte. */
 export const RAW = /[\uef80-\uefff]/
 const RAW_BASE = 0xef00
-/** The length of the longest character, bytes. */
-const CHAR_BYTES_MAX = 4
 
 /** The text that stands for a name or a path of any bytes. */
 export function textOfName(bytes: Uint8Array): string {
@@ -25,11 +23,10 @@ export function textOfName(bytes: Uint8Array): string {
 }
 
 function charAt(bytes: Uint8Array, at: number): string | undefined {
-  for (let length = 1; length <= CHAR_BYTES_MAX && at + length <= bytes.length; length++) {
-    const char = fromUtf8(bytes.subarray(at, at + length))
-    if (char !== undefined) return RAW.test(char) ? undefined : char
-  }
-  return undefined
+  // The leading ones of the first byte count the bytes of a character that is not ASCII.
+  const length = Math.max(1, Math.clz32(~((bytes[at] as number) << 24)))
+  const char = fromUtf8(bytes.subarray(at, at + length))
+  return char === undefined || RAW.test(char) ? undefined : char
 }
 
 /** The bytes that a text stands for: its UTF-8, unless `textOfName` made it from other bytes. */

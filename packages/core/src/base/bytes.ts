@@ -126,66 +126,27 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array {
   return joined
 }
 
-/** UTF-8 (RFC 3629). A lone surrogate becomes U+FFFD. ES2023 by itself has no TextEncoder. */
+// Every runtime has these two, but the types of ES2023 do not.
+declare const TextEncoder: new () => { encode(text: string): Uint8Array }
+declare const TextDecoder: new (
+  encoding: 'utf-8',
+  options: { fatal: true; ignoreBOM: true }
+) => { decode(bytes: Uint8Array): string }
+
+const encoder = new TextEncoder()
+/** `ignoreBOM` keeps a leading U+FEFF in the text. */
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
+
+/** A lone surrogate becomes U+FFFD. */
 export function toUtf8(text: string): Uint8Array {
-  const ascii = new Uint8Array(text.length)
-  let i = 0
-  for (; i < ascii.length; i++) {
-    const code = codeAt(text, i)
-    if (code >= 0x80) break
-    ascii[i] = code
-  }
-  return i === text.length ? ascii : anyToUtf8(text)
+  return encoder.encode(text)
 }
 
-function anyToUtf8(text: string): Uint8Array {
-  const bytes: number[] = []
-  for (const char of text) {
-    let code = char.codePointAt(0) as number
-    if (code >= 0xd800 && code <= 0xdfff) code = 0xfffd
-    if (code < 0x80) bytes.push(code)
-    else if (code < 0x800) bytes.push(0xc0 | (code >> 6), 0x80 | (code & 63))
-    else if (code < 0x10000) bytes.push(0xe0 | (code >> 12), 0x80 | ((code >> 6) & 63), 0x80 | (code & 63))
-    else
-      bytes.push(
-        0xf0 | (code >> 18),
-        0x80 | ((code >> 12) & 63),
-        0x80 | ((code >> 6) & 63),
-        0x80 | (code & 63)
-      )
-  }
-  return Uint8Array.from(bytes)
-}
-
-/**
- * Decodes strict UTF-8. Returns undefined for overlong forms, surrogates and truncated sequences. Messages
- * contain many short strings, for which this loop is ten times faster than spreading the bytes.
- */
+/** Decodes strict UTF-8. Returns undefined for overlong forms, surrogates and truncated sequences. */
 export function fromUtf8(bytes: Uint8Array): string | undefined {
-  const codes = new Array<number>(bytes.length)
-  for (let i = 0; i < bytes.length; i++) {
-    const byte = bytes[i] as number
-    if (byte >= 0x80) return fromAnyUtf8(bytes)
-    codes[i] = byte
+  try {
+    return decoder.decode(bytes)
+  } catch {
+    return undefined
   }
-  return fromCodes(codes)
-}
-
-function fromAnyUtf8(bytes: Uint8Array): string | undefined {
-  let text = ''
-  for (let i = 0; i < bytes.length; ) {
-    const first = bytes[i++] as number
-    const more = first < 0x80 ? 0 : first >> 5 === 6 ? 1 : first >> 4 === 14 ? 2 : first >> 3 === 30 ? 3 : -1
-    if (more < 0 || i + more > bytes.length) return undefined
-    let code = more === 0 ? first : first & (63 >> more)
-    for (let k = 0; k < more; k++) {
-      const next = bytes[i++] as number
-      if (next >> 6 !== 2) return undefined
-      code = (code << 6) | (next & 63)
-    }
-    const min = [0, 0x80, 0x800, 0x10000][more] as number
-    if (code < min || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff)) return undefined
-    text += String.fromCodePoint(code)
-  }
-  return text
 }
