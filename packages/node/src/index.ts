@@ -18,12 +18,9 @@ export { VERSION } from './base/version.ts'
 export { sharedBlocks, treeSize } from './claims/tree-diff.ts'
 export { createAccess } from './home/access.ts'
 export {
-  type Running,
   readHome,
   refuseOther,
-  removeRunning,
-  savedSettings,
-  writeRunning
+  savedSettings
 } from './home/home.ts'
 export { verifier } from './home/identity.ts'
 export { type Invite, inviteExpiryMs, inviteText, parseInvite } from './home/network.ts'

@@ -26,7 +26,7 @@ import type { EgressHours, EgressLimits } from './egress-limit.ts'
 import { createForgotten, type Forgotten, type ForgottenMember } from './forgotten.ts'
 import { decodeGenesis, encodeGenesis, type Genesis } from './genesis.ts'
 import { type Identity, openIdentity, readIdentity } from './identity.ts'
-import { lockHolder, storeIn, takeLock } from './lock.ts'
+import { storeIn, takeLock } from './lock.ts'
 import { type Network, networkOf } from './network.ts'
 import { nameOf } from './node-names.ts'
 import { removeScratchSets } from './scratch.ts'
@@ -127,8 +127,6 @@ const linksFile = z.object({
 const refusedFile = z.object({ ...version, cids: z.array(z.string()) })
 const egressFile = z.object({ ...version, hours: z.record(z.string(), z.number()) })
 
-const runningFile = z.object({ pid: z.int(), url: z.string(), addresses: z.array(z.string()) })
-
 /** Persistent startup settings, so that a restart needs no arguments. */
 export interface Settings {
   listen: string[]
@@ -175,13 +173,6 @@ export interface SavedMember {
   offersNoSpace?: boolean | undefined
   /** Among friends: how long it was seen offline, ms. */
   downtimeMs?: number | undefined
-}
-
-/** The content of `running.json`, by which the CLI finds the node's HTTP API. */
-export interface Running {
-  pid: number
-  url: string
-  addresses: string[]
 }
 
 export interface Home {
@@ -394,24 +385,11 @@ function damaged(path: string, why: string, cause?: unknown): CairnError {
   })
 }
 
-export async function writeRunning(home: string, running: Running): Promise<void> {
-  await writeAtomically(join(home, 'running.json'), `${JSON.stringify(running)}\n`)
-}
-
-export async function removeRunning(home: string): Promise<void> {
-  await rm(join(home, 'running.json'), { force: true })
-}
-
 /** Information about a data directory for the CLI, whether or not its node is running. */
 export interface HomeInfo {
   id: PeerId
   name: string
   network: { id: string; open: boolean; personal?: true; replicas: number; rules?: SeatRules } | undefined
-  /** The live process that holds the lock. */
-  pid?: number
-  /** The URL of its HTTP API. */
-  url?: string
-  addresses?: string[]
   token: string
 }
 
@@ -427,21 +405,10 @@ export async function readHome(path: string): Promise<HomeInfo | undefined> {
     id: identity.id,
     name: settings?.name ?? nameOf(identity.id),
     network: network && networkInfoOf(network),
-    ...(await readRunning(home)),
     token
   }
 }
 
 function networkInfoOf({ id, open, personal, replicas, genesis }: Network): NonNullable<HomeInfo['network']> {
   return { id, open, replicas, ...(personal && { personal }), ...(genesis && { rules: genesis.rules }) }
-}
-
-async function readRunning(home: string): Promise<Partial<Running>> {
-  const pid = await lockHolder(home)
-  if (pid === undefined) return {}
-  const content = await readIfExists(join(home, 'running.json'))
-  const found = content && runningFile.safeParse(parseJson(content, join(home, 'running.json')))
-  // The file may be left over from a killed process, if the current one has not written its own yet.
-  if (found === undefined || !found.success || found.data.pid !== pid) return { pid }
-  return found.data
 }

@@ -2,7 +2,7 @@ import { chmod, readdir, readFile, rename, stat, writeFile } from 'node:fs/promi
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openHome, readHome, removeRunning, writeRunning } from '../../src/home/home.ts'
+import { openHome, readHome } from '../../src/home/home.ts'
 import { newNetwork } from '../../src/home/network.ts'
 import { temporary } from '../support/home.ts'
 import { codeOf } from '../support/peers.ts'
@@ -146,15 +146,8 @@ home(
       network: { id: network.id, open: false, replicas: 3 },
       token: opened.token
     }
-    assert.equal(await readHome(tmp.path), { ...attributes, pid: process.pid })
-    const running = { pid: process.pid, url: 'http://127.0.0.1:1', addresses: ['/ip4/127.0.0.1/tcp/1'] }
-    await writeRunning(tmp.path, running)
-    assert.equal(await readHome(tmp.path), { ...attributes, ...running })
-    await writeRunning(tmp.path, { ...running, pid: 1 })
-    assert.equal(await readHome(tmp.path), { ...attributes, pid: process.pid }, 'left by another process')
+    assert.equal(await readHome(tmp.path), attributes)
     await opened.release()
-    assert.equal(await readHome(tmp.path), attributes, 'stopped without removing the file')
-    await removeRunning(tmp.path)
     assert.equal(await readHome(tmp.path), attributes)
   })
 )

@@ -5,7 +5,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { lockHolder, takeLock } from '../../src/home/lock.ts'
+import { takeLock } from '../../src/home/lock.ts'
 import { temporary } from '../support/home.ts'
 import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
@@ -64,12 +64,11 @@ lock(
 )
 
 lock(
-  'a released lock can be taken again, and leaves the lock file and one owner file',
+  'a released lock can be taken again, and leaves the lock file and one label',
   scoped(async (use) => {
     const home = use(await temporary())
     for (let i = 0; i < 5; i++) await (await takeLock(home.path)).release()
-    assert.is(await lockHolder(home.path), undefined)
-    assert.equal((await readdir(home.path)).sort(), ['.lock', 'lock-5'])
+    assert.equal((await readdir(home.path)).sort(), ['.lock', 'lock-1'])
   })
 )
 
@@ -86,12 +85,11 @@ lock(
         const taken = all.filter((_, i) => results[i] === 'ready taken.')
         assert.is(taken.length, 1, results.join(' '))
         assert.is(results.filter((result) => result === 'ready LOCKED.').length, 2)
-        assert.is(await lockHolder(home.path), taken[0]?.pid)
-        assert.is(await codeOf(takeLock(home.path)), 'LOCKED')
+        const refusal = await takeLock(home.path).catch((error) => `${error.code}: ${error.message}`)
+        assert.match(`${refusal}`, `LOCKED: ${home.path} is in use by process ${taken[0]?.pid},`)
       } finally {
         await Promise.all(all.map((one) => one.kill()))
       }
-      assert.is(await lockHolder(home.path), undefined)
     }
   })
 )
@@ -109,45 +107,22 @@ lock(
   })
 )
 
-const recordOf = async (home: string): Promise<string> => {
-  const names = (await readdir(home)).filter((name) => name.startsWith('lock-'))
-  assert.is(names.length, 1)
-  return join(home, names[0] as string)
-}
-
 lock(
   'the PID of a killed or invisible process does not decide the lock',
   scoped(async (use) => {
     const home = use(await temporary())
-    const before = await takeLock(home.path)
-    const record = await recordOf(home.path)
-    const ours = await readFile(record, 'utf8')
-    const elsewhere = { ...JSON.parse(ours), pid: 2 ** 30, started: '1' }
-    await writeFile(record, JSON.stringify(elsewhere))
+    const label = join(home.path, 'lock-7')
+    await writeFile(label, JSON.stringify({ pid: process.ppid }))
+    const held = await takeLock(home.path)
+    assert.equal(JSON.parse(await readFile(label, 'utf8')), { pid: process.pid })
+    await writeFile(label, JSON.stringify({ pid: 2 ** 30 }))
     assert.is(await codeOf(takeLock(home.path)), 'LOCKED', 'a process of another container has it')
-    await before.release()
-    await writeFile(await recordOf(home.path), ours)
-    await (await takeLock(home.path)).release()
+    await held.release()
   })
 )
 
 lock(
-  'the lock of an older version is respected while it runs, and taken afterwards',
-  scoped(async (use) => {
-    const home = use(await temporary())
-    await (await takeLock(home.path)).release()
-    const online = await takeLock(home.path)
-    const { kernel: _, ...owner } = JSON.parse(await readFile(await recordOf(home.path), 'utf8'))
-    await online.release()
-    await writeFile(await recordOf(home.path), JSON.stringify(owner))
-    assert.is(await codeOf(takeLock(home.path)), 'LOCKED')
-    await writeFile(await recordOf(home.path), JSON.stringify({ ...owner, started: '1' }))
-    await (await takeLock(home.path)).release()
-  })
-)
-
-lock(
-  'owner files damaged by a power failure do not block the lock',
+  'lock files damaged by a power failure do not block the lock',
   scoped(async (use) => {
     const home = use(await temporary())
     await (await takeLock(home.path)).release()
