@@ -3,7 +3,8 @@
  * Links are written first and read in either order.
  * Spec: https://ipld.io/specs/codecs/dag-pb/spec/
  */
-import { CairnError, concat } from '@cairn/core'
+import { CairnError, concat, fromUtf8 } from '@cairn/core'
+import { varint } from 'multiformats'
 
 /** A named link. `cid` is the binary CID; `size` is the declared cumulative size of the target. */
 export interface Link {
@@ -21,7 +22,6 @@ export interface PbNode {
 const LINK_BYTES_MIN = 6
 
 export const utf8: InstanceType<typeof TextEncoder> = new TextEncoder()
-const strictUtf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 export function badDag(what: string, cause?: unknown): never {
   throw new CairnError('BAD_DAG', what, {
@@ -72,17 +72,7 @@ export function fieldOf(field: number, length: number): Uint8Array {
 }
 
 export function varintBytes(value: number): Uint8Array {
-  const out = new Uint8Array(varintLength(value))
-  let [at, rest] = [0, value]
-  for (; rest >= 128; rest = Math.floor(rest / 128)) out[at++] = (rest % 128) | 128
-  out[at] = rest
-  return out
-}
-
-function varintLength(value: number): number {
-  let length = 1
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) length++
-  return length
+  return varint.encodeTo(value, new Uint8Array(varint.encodingLength(value)))
 }
 
 /** @param links sorted by the bytes of their names */
@@ -118,12 +108,9 @@ function putText(out: Uint8Array, at: number, tag: number, text: string, length:
 }
 
 function putVarint(out: Uint8Array, at: number, tag: number, value: number): number {
-  let to = at
-  out[to++] = tag
-  let rest = value
-  for (; rest >= 128; rest = Math.floor(rest / 128)) out[to++] = (rest % 128) | 128
-  out[to++] = rest
-  return to
+  out[at] = tag
+  varint.encodeTo(value, out, at + 1)
+  return at + 1 + varint.encodingLength(value)
 }
 
 function putBytes(out: Uint8Array, at: number, tag: number, bytes: Uint8Array): number {
@@ -134,11 +121,11 @@ function putBytes(out: Uint8Array, at: number, tag: number, bytes: Uint8Array): 
 
 /** The encoded length of a field, including its tag and length prefix. */
 function framed(length: number): number {
-  return 1 + varintLength(length) + length
+  return 1 + varint.encodingLength(length) + length
 }
 
 function innerLength({ cid, size }: Link, nameLength: number): number {
-  return framed(cid.length) + framed(nameLength) + 1 + varintLength(size)
+  return framed(cid.length) + framed(nameLength) + 1 + varint.encodingLength(size)
 }
 
 /** How many bytes a link takes in its block. */
@@ -186,11 +173,7 @@ function decodeLink(bytes: Uint8Array): Link {
 
 function textOf(bytes: Uint8Array): string {
   if (bytes.length === 0) return ''
-  try {
-    return strictUtf8.decode(bytes)
-  } catch (cause) {
-    return badDag('a link name is not valid UTF-8', cause)
-  }
+  return fromUtf8(bytes) ?? badDag('a link name is not valid UTF-8')
 }
 
 /**

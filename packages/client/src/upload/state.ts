@@ -1,5 +1,6 @@
 /** Shared mutable state of one upload. */
 
+import { toHex } from '@cairn/core'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { SharedName } from '../names/ref-types.ts'
 import type { Kept } from '../names/retained-blocks.ts'
@@ -73,6 +74,5 @@ export interface Upload {
 const UPLOAD_ID_BYTES = 16
 
 export function newUploadId(): string {
-  const bytes = crypto.getRandomValues(new Uint8Array(UPLOAD_ID_BYTES))
-  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+  return toHex(crypto.getRandomValues(new Uint8Array(UPLOAD_ID_BYTES)))
 }

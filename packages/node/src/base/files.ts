@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { setMode } from '@cairn/blocks/fs'
-import { renameWithRetry } from '@cairn/blocks/node'
+import { ifExists, renameWithRetry } from '@cairn/blocks/node'
 import { CairnError, isError } from '@cairn/core'
 import { syncDirectory as syncOne } from '@cairn/store'
 import { unlessHung, withDiskReserve } from './disk-reserve.ts'
@@ -64,22 +64,12 @@ function beginSync(path: string): Promise<void> {
 }
 
 /** The bytes, or undefined when there is no such file. */
-export async function readIfExists(path: string): Promise<Buffer | undefined> {
-  try {
-    return await readFile(path)
-  } catch (cause) {
-    if (errnoOf(cause) === 'ENOENT') return undefined
-    throw cause
-  }
+export function readIfExists(path: string): Promise<Buffer | undefined> {
+  return ifExists(readFile(path))
 }
 
 export async function readdirIfExists(path: string): Promise<string[]> {
-  try {
-    return await readdir(path)
-  } catch (error) {
-    if (errnoOf(error) === 'ENOENT') return []
-    throw error
-  }
+  return (await ifExists(readdir(path))) ?? []
 }
 
 export function errnoOf(cause: unknown): string | undefined {

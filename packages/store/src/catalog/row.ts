@@ -14,6 +14,7 @@ import {
   sharedClaims,
   slotOf
 } from '@cairn/core'
+import { varint } from 'multiformats'
 import { replicasOf } from '../contract/claims.ts'
 import { CLAIMANT_BYTES_MAX } from '../contract/store.ts'
 import { isBefore, type Position } from '../segments/record.ts'
@@ -152,9 +153,8 @@ function encodePacked({ block, claims }: Row): Buffer {
   const out = Buffer.allocUnsafe(PACKED_HEAD_BYTES_MAX + claims.length * PACKED_CLAIM_BYTES_MAX)
   let at = 5
   const put = (value: number): void => {
-    let rest = value
-    for (; rest >= 0x80; rest = Math.floor(rest / 0x80)) out[at++] = (rest % 0x80) | 0x80
-    out[at++] = rest
+    varint.encodeTo(value, out, at)
+    at += varint.encodingLength(value)
   }
   out[0] = VERSION | PACKED_FLAG | (block?.uncompressedSize === undefined ? 0 : COMPRESSED_FLAG)
   put(block === undefined ? 0 : block.size + 1)
@@ -179,12 +179,9 @@ function encodePacked({ block, claims }: Row): Buffer {
 function decodePacked(from: Buffer): Row {
   let at = 5
   const take = (): number => {
-    let value = 0
-    for (let unit = 1; ; unit *= 0x80) {
-      const byte = from.readUInt8(at++)
-      value += (byte & 0x7f) * unit
-      if (byte < 0x80) return value
-    }
+    const [value, length] = varint.decode(from, at)
+    at += length
+    return value
   }
   const size = take() - 1
   const block: RowBlock | undefined = size < 0 ? undefined : { segment: take(), offset: take(), size }

@@ -5,6 +5,7 @@
  */
 import { hash } from 'node:crypto'
 import { type BlockKey, CairnError } from '@cairn/core'
+import { varint } from 'multiformats'
 
 /** Groups are aligned to this page size, as O_DIRECT requires. */
 export const ALIGN_BYTES = 4096
@@ -28,30 +29,17 @@ const SEGMENT_VERSION = 1
 export const NONCE_BYTES = 16
 const SEGMENT_HEADER_BYTES = 8 + 1 + NONCE_BYTES + 4
 
-function varintBytes(value: number): number {
-  return value < 0x80 ? 1 : value < 0x4000 ? 2 : value < 0x200000 ? 3 : 4
-}
-
-function writeVarint(out: Buffer, at: number, value: number): number {
-  let rest = value
-  let end = at
-  while (rest >= 0x80) {
-    out[end++] = (rest & 0x7f) | 0x80
-    rest >>>= 7
-  }
-  out[end++] = rest
-  return end
-}
-
 /** Bytes before a section's data: its length and its CID. */
 export function sectionHeadBytes(multihashBytes: number, dataBytes: number): number {
   const cid = CID_PREFIX.length + multihashBytes
-  return varintBytes(cid + dataBytes) + cid
+  return varint.encodingLength(cid + dataBytes) + cid
 }
 
 /** Writes a section's length and CID at `at`, and returns where its data begins. */
 export function writeSectionHead(out: Buffer, at: number, multihash: Uint8Array, dataBytes: number): number {
-  const start = writeVarint(out, at, CID_PREFIX.length + multihash.length + dataBytes)
+  const length = CID_PREFIX.length + multihash.length + dataBytes
+  varint.encodeTo(length, out, at)
+  const start = at + varint.encodingLength(length)
   out.set(CID_PREFIX, start)
   out.set(multihash, start + CID_PREFIX.length)
   return start + CID_PREFIX.length + multihash.length
@@ -122,7 +110,8 @@ export function segmentPage(nonce: Uint8Array, segment: number): Buffer {
   const open = Buffer.from('a265726f6f747381d82a582500', 'hex')
   const close = Buffer.from('6776657273696f6e01', 'hex')
   const cbor = Buffer.concat([open, CID_PREFIX, multihash, close])
-  let at = writeVarint(page, 0, cbor.length)
+  varint.encodeTo(cbor.length, page)
+  let at = varint.encodingLength(cbor.length)
   cbor.copy(page, at)
   at = writeSectionHead(page, at + cbor.length, multihash, body.length)
   body.copy(page, at)
