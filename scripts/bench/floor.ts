@@ -5,7 +5,7 @@ import { constants, open, rm } from 'node:fs/promises'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { join } from 'node:path'
 import { enableV8Tuning } from '@cairn/blocks'
-import { chooseLanes, freeNow, hashBeside, paged, zstdInline } from '@cairn/blocks/hashing'
+import { freeNow, paged, zstdInline } from '@cairn/blocks/hashing'
 import { type Compressed, createCompressor } from '@cairn/store'
 import { fillWithData, type Kind, MIB } from './data.ts'
 
@@ -31,11 +31,12 @@ export async function measureFloor(directory: string, mib: number, kinds?: reado
     const { user, system } = process.cpuUsage(before)
     return (times * (user + system)) / 1_000 / mib
   }
-  const hashBlocks = fastestSha256()
+  enableV8Tuning()
+  const hashed = [...blocks, ...frames.map(({ bytes }) => bytes)]
   return {
     hashing:
       (await cpuMs(1, () => blocks.map((block) => hash('md5', block)))) +
-      (await cpuMs(REPLICAS, () => [hashBlocks(blocks), frames.map(({ bytes }) => hash('sha256', bytes))])),
+      (await cpuMs(REPLICAS, () => hashed.map((bytes) => hash('sha256', bytes)))),
     // GCM decrypts at the speed at which it encrypts.
     encryption: await cpuMs(2 * (REPLICAS - 1), () => stored.map(encrypt)),
     // The client pays for sending the object, which is about half of a transfer.
@@ -46,16 +47,6 @@ export async function measureFloor(directory: string, mib: number, kinds?: reado
     compression:
       (await cpuMs(1, () => blocks.filter((_, i) => results[i]).map(compress))) +
       (await cpuMs(REPLICAS - 1, () => frames.map(decompress)))
-  }
-}
-
-function fastestSha256(): (blocks: readonly Buffer[]) => unknown {
-  enableV8Tuning()
-  const lanes = chooseLanes()?.lanes
-  if (lanes === undefined) return (blocks) => blocks.map((block) => hash('sha256', block))
-  const hashBatch = hashBeside(lanes)
-  return (blocks) => {
-    for (let at = 0; at < blocks.length; at += lanes.width) hashBatch(blocks.slice(at, at + lanes.width))
   }
 }
 

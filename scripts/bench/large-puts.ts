@@ -6,7 +6,7 @@ import { type Floor, measureFloor } from './floor.ts'
 import { type Endpoint, send } from './s3-client.ts'
 
 const CLIENTS = 8
-/** Five batches of multi-buffer hashing, and eight blocks of each kind. */
+/** Eight blocks of each kind. */
 const FLOOR_MIB_MAX = 40
 
 export interface LargePuts {

@@ -3,7 +3,6 @@ export { endWarmUp, hashOffThread, OFF_THREAD_BYTES_MIN, sha256Soon } from './ha
 export { blockBuffers, freeNow, isPaged, isShared, paged } from './hashing/buffers.ts'
 export { CRCS, createSum, openSum, type RunningSum } from './hashing/checksums.ts'
 export { joinCrcs } from './hashing/crc.ts'
-export { chooseLanes, hashBeside, hasShaInstructions } from './hashing/simd-sha256.ts'
 export { leavesAhead } from './tree/leaf-pipeline.ts'
 export { zstd, zstdInline } from './zstd/inline.ts'
 export type { ZstdJob } from './zstd/jobs.ts'

@@ -12,8 +12,6 @@ import { zstdInline } from '../zstd/inline.ts'
 import type { ZstdJob } from '../zstd/jobs.ts'
 import { blockBuffers, isShared, SHARED_BYTES_MIN } from './buffers.ts'
 import { HashPool } from './pool.ts'
-import { SimdBatchQueue } from './simd-batch.ts'
-import { chooseLanes, type SimdVariant } from './simd-sha256.ts'
 import type { HashWorker } from './worker.ts'
 import type { BlockJob } from './worker-main.ts'
 
@@ -36,6 +34,8 @@ const THREADS_MAX = 2
 const NICE_INCREMENT = 3
 /** Batches queued per thread, so that it stays busy when the event loop is late. */
 const BATCHES_PER_THREAD = 2
+/** Short blocks share a batch up to this size, and so its hand-off to the thread. */
+const BATCH_BYTES_MAX = 1024 * 1024
 /** Foreground reads use a full-priority thread while fewer than this many are queued for it. */
 const READS_WAITING_MAX = 8
 /** Queue limit; further jobs are refused. The callers already hold the bytes. */
@@ -50,16 +50,12 @@ interface Job {
 /** Threads of one priority, and their queues. */
 interface Pool {
   threads: HashPool
-  waiting: SimdBatchQueue<Job>
-  /** Batches that are being hashed. */
-  hashing: number
+  waiting: Job[]
   /** The callers' memory limits bound it. */
   zstd: { job: ZstdJob; resolve(lengths: number[] | undefined): void }[]
 }
 
 interface Pools {
-  /** The multi-buffer variant, whose width is the batch size. Undefined if OpenSSL is as fast. */
-  simd: SimdVariant | undefined
   reads: Pool
   others: Pool
 }
@@ -102,7 +98,7 @@ export function hashOffThread(name: HashName, bytes: Uint8Array, isRead = false)
     })
   }
   return new Promise((resolve) => {
-    pool.waiting.add({ name, bytes, resolve })
+    pool.waiting.push({ name, bytes, resolve })
     queueMicrotask(() => dispatch(pool)) // the other blocks of the same frame share the message
   })
 }
@@ -134,25 +130,13 @@ function poolFor(isRead: boolean): Pool {
   return isRead && reads.waiting.length + reads.zstd.length < READS_WAITING_MAX ? reads : others
 }
 
-/** The batch size of a thread, or 1 before the pools exist. */
-export function batchBlocks(): number {
-  return pools?.simd?.lanes.width ?? 1
-}
-
 function createPools(): Pools {
-  const simd = chooseLanes()
-  const poolOf = (threadsMax: number, niceIncrement: number): Pool => {
-    const waiting = new SimdBatchQueue<Job>(simd?.lanes.width ?? 1, () => dispatch(pool))
-    const pool: Pool = {
-      threads: new HashPool(threadsMax, { niceIncrement, simd }),
-      waiting,
-      hashing: 0,
-      zstd: []
-    }
-    return pool
-  }
+  const poolOf = (threadsMax: number, niceIncrement: number): Pool => ({
+    threads: new HashPool(threadsMax, { niceIncrement }),
+    waiting: [],
+    zstd: []
+  })
   return {
-    simd,
     reads: poolOf(1, 0),
     others: poolOf(Math.min(THREADS_MAX, availableParallelism()), NICE_INCREMENT)
   }
@@ -161,15 +145,23 @@ function createPools(): Pools {
 /** Serves both queues in turn. */
 function dispatch(pool: Pool): void {
   const { threads, waiting, zstd } = pool
-  // A partial batch costs as much as a full one, and may fill up while another is being hashed.
-  const isHashDue = (): boolean => waiting.isComplete || (waiting.isDue && pool.hashing === 0)
-  while (isHashDue() || zstd.length > 0) {
+  while (waiting.length > 0 || zstd.length > 0) {
     const thread = threads.leastBusy()
     if (thread.pending >= BATCHES_PER_THREAD) return
-    if (isHashDue()) void runBatch(pool, thread, waiting.take())
+    if (waiting.length > 0) void runBatch(pool, thread, takeBatch(waiting))
     const next = zstd.shift()
     if (next !== undefined) void runZstd(pool, threads.leastBusy(), next)
   }
+}
+
+/** Removes the first job from the queue, and the following ones that fit into its batch. */
+function takeBatch(waiting: Job[]): Job[] {
+  let batchBytes = 0
+  const end = waiting.findIndex(({ bytes }, i) => {
+    batchBytes += bytes.length
+    return i > 0 && batchBytes > BATCH_BYTES_MAX
+  })
+  return waiting.splice(0, end < 0 ? waiting.length : end)
 }
 
 async function runZstd(pool: Pool, thread: HashWorker, { job, resolve }: Pool['zstd'][0]): Promise<void> {
@@ -186,9 +178,7 @@ async function runBatch(pool: Pool, thread: HashWorker, jobs: readonly Job[]): P
     name,
     bytes: isShared(bytes.buffer) ? bytes : copyOf(bytes)
   }))
-  pool.hashing++
   const digests = await thread.run({ blocks }).catch(() => undefined) // then the event loop hashes instead
-  pool.hashing--
   broken ||= digests === undefined
   for (const [i, { name, bytes, resolve }] of jobs.entries()) {
     const shared = (blocks[i] as BlockJob).bytes

@@ -38,12 +38,6 @@ export interface StreamJob {
 /** Answered with hex digests: one per block, or one per algorithm for each content that ended. */
 export type Job = { blocks: readonly BlockJob[] } | StreamJob
 
-/** Multi-buffer SHA-256 of equally long blocks. It pays off from `least` blocks on. */
-export interface MultiBuffer {
-  least: number
-  hash(blocks: readonly Uint8Array[]): string[]
-}
-
 /** Returns a function that starts a running sum. */
 export function sumFactory(
   { createHash }: Pick<typeof import('node:crypto'), 'createHash'>,
@@ -81,19 +75,11 @@ export function sumFactory(
 /** Returns the function that performs a thread's jobs. */
 export function jobRunner(
   { hash }: Pick<typeof import('node:crypto'), 'hash'>,
-  startSum: (algorithm: Algorithm) => Sum,
-  multi?: MultiBuffer
+  startSum: (algorithm: Algorithm) => Sum
 ): (job: Job) => string[] {
   const streams = new Map<number, { algorithms: readonly Algorithm[]; sums?: Sum[] | undefined }>()
   return (job) => {
-    if ('blocks' in job) {
-      // All blocks of a file but the last have the same length.
-      const longest = Math.max(...job.blocks.map(({ bytes }) => bytes.length))
-      const sameLength = job.blocks.filter(({ name, bytes }) => name === 'sha256' && bytes.length === longest)
-      const found =
-        multi && sameLength.length >= multi.least ? multi.hash(sameLength.map(({ bytes }) => bytes)) : []
-      return job.blocks.map((one) => found[sameLength.indexOf(one)] ?? hash(one.name, one.bytes))
-    }
+    if ('blocks' in job) return job.blocks.map(({ name, bytes }) => hash(name, bytes))
     if (job.algorithms !== undefined) streams.set(job.stream, { algorithms: job.algorithms })
     const stream = streams.get(job.stream)
     if (stream === undefined) throw new Error(`stream ${job.stream} was not opened in this thread`)

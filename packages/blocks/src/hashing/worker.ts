@@ -9,13 +9,11 @@ import { isSingleFrame, zstdCodec } from '../zstd/codec.ts'
 import { USES_HANDLES } from '../zstd/inline.ts'
 import { type ZstdJob, zstdRunner } from '../zstd/jobs.ts'
 import { crcBy } from './crc.ts'
-import { hashBeside, type SimdVariant } from './simd-sha256.ts'
 import { type Job, jobRunner, sumFactory } from './worker-main.ts'
 
 export interface HashWorkerOptions {
   /** Added to the thread's nice value, so that it yields to the event loop. Linux only. */
   niceIncrement?: number
-  simd?: SimdVariant | undefined
 }
 
 export class HashWorker {
@@ -24,11 +22,7 @@ export class HashWorker {
   #failure: CairnError | undefined
 
   constructor(options: HashWorkerOptions = {}) {
-    const worker = new Worker(sourceOf(options), {
-      eval: true,
-      execArgv: [],
-      workerData: options.simd?.lanes
-    })
+    const worker = new Worker(sourceOf(options), { eval: true, execArgv: [] })
     worker.once('online', limitYoungGeneration)
     worker.on('message', (answer: unknown[]) => {
       if (this.#failure !== undefined) return // stay referenced until `close` has finished
@@ -72,14 +66,13 @@ export class HashWorker {
   }
 }
 
-function sourceOf({ niceIncrement = 0, simd }: HashWorkerOptions): string {
+function sourceOf({ niceIncrement = 0 }: HashWorkerOptions): string {
   const modules = ['worker_threads', 'crypto', 'zlib', 'os'].map((name) => `require('node:${name}')`)
-  const multi = simd && `{ least: ${simd.least}, hash: (${hashBeside})(threads.workerData) }`
   // On Linux, process id 0 means the calling thread; elsewhere it would be the whole process.
   const isNicer = niceIncrement > 0 && process.platform === 'linux'
   return `((threads, crypto, zlib, os) => {
     if (${isNicer}) os.setPriority(0, Math.min(19, os.getPriority(0) + ${niceIncrement}))
-    const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib, ${crcBy}), ${multi})
+    const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib, ${crcBy}))
     const codec = (${zstdCodec})(zlib, ${isSingleFrame}, ${USES_HANDLES})
     const runZstd = (${zstdRunner})(codec, ${BLOCK_BYTES_MAX})
     threads.parentPort.on('message', (job) => threads.parentPort.postMessage((job.zstd ? runZstd : run)(job)))

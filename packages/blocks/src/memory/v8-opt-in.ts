@@ -15,9 +15,8 @@ export function isTestedV8(): boolean {
 
 /**
  * Lets Cairn tune V8 for bulk transfers, for the rest of the process: it forces minor collections as socket
- * buffers pile up, and sets compiler flags for its SIMD SHA-256. This saves CPU time and memory in a process
- * that mostly runs Cairn. Call it before the first block is hashed. It has no effect in browsers, or on a
- * version of V8 that Cairn was not tested with.
+ * buffers pile up. This saves CPU time and memory in a process that mostly runs Cairn. It has no effect in
+ * browsers, or on a version of V8 that Cairn was not tested with.
  */
 export function enableV8Tuning(): void {
   enabled = isTestedV8()

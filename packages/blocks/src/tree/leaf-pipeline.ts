@@ -3,13 +3,12 @@
  * buffers.
  */
 import { type Block, CODECS, cidOfDigest } from '../dag/cid.ts'
-import { batchBlocks } from '../hashing/block-hash.ts'
 import { blockBuffers } from '../hashing/buffers.ts'
 import { copyInto } from '../memory/copy.ts'
 import { type ByteSource, CHUNK_BYTES, type Chunker, chunks } from './file.ts'
 
 /** Chunks hashed concurrently, so that the workers stay busy when the event loop is late. */
-const HASHING_MIN = 4
+const HASHING_MAX = 4
 
 export interface LeavesOptions {
   /** The SHA-256 of a chunk, in hex. */
@@ -45,7 +44,7 @@ export async function* leavesAhead(
     leaf.catch(() => {}) // awaited below, unless the source fails first
     hashed.push(leaf)
     start += bytes.length
-    while (hashed.length >= Math.min(Math.max(HASHING_MIN, 2 * batchBlocks()), ahead())) yield* yieldOldest()
+    while (hashed.length >= Math.min(HASHING_MAX, ahead())) yield* yieldOldest()
   }
   while (hashed.length > 0) yield* yieldOldest()
 }

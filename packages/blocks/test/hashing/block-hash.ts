@@ -20,19 +20,19 @@ hashing('concurrent blocks of any length get the right digests', async () => {
   )
 })
 
-hashing('short blocks that arrive together go to a thread in one message', async () => {
+hashing('short blocks that arrive together share messages of up to 1 MiB', async () => {
   const { postMessage } = Worker.prototype
-  let messages = 0
+  const batches: number[] = []
   Worker.prototype.postMessage = function (this: Worker, job) {
-    messages++
+    batches.push(job.blocks.length)
     postMessage.call(this, job)
   }
   try {
-    await Promise.all([1, 2, 3, 4].map(() => hashOffThread('sha256', randomBytes(140_000))))
+    await Promise.all([1, 2, 3, 4].map(() => hashOffThread('sha256', randomBytes(300_000))))
   } finally {
     Worker.prototype.postMessage = postMessage
   }
-  assert.is(messages, 1)
+  assert.equal(batches, [3, 1])
 })
 
 hashing('input larger than a block is hashed too', async () => {

@@ -2,7 +2,6 @@ import * as crypto from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { HashWorker } from '../../src/hashing/worker.ts'
-import { type BlockJob, jobRunner } from '../../src/hashing/worker-main.ts'
 
 const worker = suite('hashing worker')
 const bytes = crypto.randomBytes(3_000)
@@ -30,27 +29,6 @@ worker('a thread that fails rejects its pending and later jobs', async () => {
     ['rejected', 'rejected', 'rejected']
   )
   assert.ok(thread.hasExited)
-})
-
-worker('multi-buffer hashing is used for the longest SHA-256 blocks, if there are enough', () => {
-  const long = (at: number): BlockJob => ({ name: 'sha256', bytes: bytes.subarray(at, at + 1_000) })
-  const short: BlockJob = { name: 'sha256', bytes: bytes.subarray(0, 10) }
-  const together: number[] = []
-  const hash = (blocks: readonly Uint8Array[]): string[] => {
-    together.push(blocks.length)
-    return blocks.map((block) => crypto.hash('sha256', block))
-  }
-  const run = jobRunner(crypto, () => assert.unreachable() as never, { least: 3, hash })
-  for (const blocks of [
-    [long(3), short, long(4), { ...long(2), name: 'sha512' as const }, long(5)],
-    [long(6), long(7), short]
-  ]) {
-    assert.equal(
-      run({ blocks }),
-      blocks.map((block) => crypto.hash(block.name, block.bytes))
-    )
-  }
-  assert.equal(together, [3])
 })
 
 worker.run()

@@ -15,11 +15,10 @@ function flagsSet(optIn: boolean, version = process.versions.v8): string {
     v8.setFlagsFromString = (flags) => (console.log(flags), set(flags))
     syncBuiltinESMExports()
     const { enableV8Tuning, recordGarbage, setYoung } = await import(${source('index.ts')})
-    const { createLanes, endWarmUp, hashOffThread, paged } = await import(${source('hashing.ts')})
+    const { endWarmUp, hashOffThread, paged } = await import(${source('hashing.ts')})
     if (${optIn}) enableV8Tuning()
     if (${optIn}) setYoung(2 ** 20)
     recordGarbage(2 ** 26)
-    createLanes(4)
     endWarmUp()
     await hashOffThread('sha256', paged(2 ** 20))`
   const args = [...process.execArgv, '--input-type=module', '--eval', program]
@@ -32,8 +31,8 @@ optIn('no V8 flag is set by default', () => {
   assert.is(flagsSet(false), '')
 })
 
-optIn('enableV8Tuning turns on forced collections and the SIMD compiler flags', () => {
-  assert.match(flagsSet(true), /--expose-gc.*--no-liftoff/s)
+optIn('enableV8Tuning turns on forced collections', () => {
+  assert.match(flagsSet(true), /--expose-gc/)
 })
 
 optIn('an untested version of V8 is not tuned, and still hashes', () => {
