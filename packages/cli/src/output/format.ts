@@ -2,6 +2,7 @@
  * Pure formatting of numbers, names and tables. Sizes are decimal (1 GB = 10^9 bytes, as disks are sold) with
  * at most one decimal place; `--json` has the exact values.
  */
+import { stripVTControlCharacters } from 'node:util'
 import { sized } from '@cairn/core'
 
 export {
@@ -23,13 +24,11 @@ export function rate(bytesPerSecond: number): string {
 // Double-width characters: East Asian text and emoji, the two cases that break columns in practice.
 const EAST_ASIAN = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe4f\uff00-\uff60]/
 const EMOJI = /\p{Emoji_Presentation}/u
-/** The colour sequences of `styleText`, which have no width. */
-const COLOUR = new RegExp(`${String.fromCharCode(27)}\\[[0-9;]*m`, 'g')
 
 /** The display width of a text in terminal columns. */
 export function width(text: string): number {
   let columns = 0
-  for (const char of text.replace(COLOUR, '')) {
+  for (const char of stripVTControlCharacters(text)) {
     if (/\p{Mn}/u.test(char)) continue
     columns += EAST_ASIAN.test(char) || EMOJI.test(char) ? 2 : 1
   }
@@ -81,8 +80,15 @@ export function fitted(
   return table(head, body)
 }
 
-function truncate(text: string, maxWidth: number): string {
-  return width(text) <= maxWidth ? text : `${[...text].slice(0, maxWidth - 1).join('')}…`
+/** Cuts a text to at most `maxWidth` columns, the last of which is then an ellipsis. */
+export function truncate(text: string, maxWidth: number): string {
+  if (width(text) <= maxWidth) return text
+  let kept = ''
+  for (const char of text) {
+    if (width(kept) + width(char) >= maxWidth) break
+    kept += char
+  }
+  return `${kept}…`
 }
 
 /** `2026-01-19 16:42 UTC`, independent of the reader's time zone. */

@@ -1,5 +1,5 @@
 /** Progress line: pure formatters, and a writer that draws only on a terminal's stderr. */
-import { duration, rate, size, width } from './format.ts'
+import { duration, rate, size, truncate } from './format.ts'
 
 const BAR_CELLS = 10
 /** Ten redraws per second look smooth and cost little. */
@@ -58,13 +58,7 @@ function tail(left: number | undefined, perSecond: number): string[] {
 
 /** Cuts a line to the terminal's width, so that redrawing it stays on one row. */
 export function fit(line: string, columns: number): string {
-  if (width(line) < columns) return line
-  let kept = ''
-  for (const char of line) {
-    if (width(kept) + width(char) > columns - 2) break
-    kept += char
-  }
-  return `${kept}…`
+  return truncate(line, columns - 1)
 }
 
 export interface LiveLine {
