@@ -52,6 +52,21 @@ async function untilStates(page: Page, count: number): Promise<void> {
     .waitFor()
 }
 
+/** The browser that creates the phrase is unlocked by it. */
+async function createPhrase(page: Page): Promise<void> {
+  await goTo(page, 'Access')
+  await button(page, 'Unlock').waitFor()
+  await button(page, 'Show the phrase').click()
+  const phrase = dialog(page, 'Your recovery phrase')
+  await phrase.waitFor()
+  const words = await phrase.getByRole('listitem').allTextContents()
+  await button(phrase, 'I have written it down').click()
+  await phrase.getByLabel('First word').fill(`${words[0]}`)
+  await phrase.getByLabel('Last word').fill(`${words.at(-1)}`)
+  await finish(page, 'Your recovery phrase', 'Confirm')
+  await button(page, 'Lock').waitFor()
+}
+
 async function editFolders(page: Page, user: string): Promise<void> {
   await goTo(page, 'Backups')
   await button(page, 'New backup').click()
@@ -167,8 +182,8 @@ test(
     await symlink(join(world.folder, 'disk', 'films'), join(user, 'Pictures', 'films'))
     const node = await world.start('laptop', { flags: ['--replicas', '1'] })
     const run = async (...args: string[]) => (await cairn(['--home', node.home, '--json', ...args])).stdout
-    await run('key', 'phrase')
     await inBrowser(`${lastJson(await run('open', '--no-browser')).url}`, async ({ page }) => {
+      await createPhrase(page)
       await editFolders(page, user)
       await restoreInPlace(page, user)
       await restoreCopy(page, join(world.folder, 'copy'))

@@ -27,7 +27,6 @@ import {
   choose,
   dialog,
   gone,
-  goTo,
   heading,
   inBrowser,
   link,
@@ -99,9 +98,6 @@ async function createBackup(page: Page, user: string): Promise<void> {
     await press(button(phrase, 'Confirm'))
   }
   await gone(dialog(page, 'New backup'))
-  await goTo(page, 'Access')
-  await button(page, 'Lock').waitFor() // the browser that has created the phrase is unlocked
-  await goTo(page, 'Backups')
 }
 
 /** The line is slow, so the run lasts until the limit is lifted. */

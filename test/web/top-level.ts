@@ -73,6 +73,21 @@ async function renameEncrypted(page: Page, client: Client, plain: Client): Promi
   assert.is((await fetch(`${new URL(url).origin}/ipfs/${cid}?link=${cid}&format=raw`)).status, 200)
 }
 
+async function moveEmptyFolders(page: Page, plain: Client): Promise<void> {
+  await plain.putDir([], { ref: 'shelf' })
+  await plain.putDir([], { ref: 'empty' })
+  await plain.putDir([{ type: 'directory', path: ['inner'] }], { ref: 'outer' })
+  for (const name of ['empty', 'outer']) {
+    await choose(page, 'Move', name)
+    await button(dialog(page, 'Move'), 'shelf').click()
+    await finish(page, 'Move', 'Move here')
+  }
+  assert.equal(
+    (await plain.bucket('shelf').list()).map(({ key }) => key),
+    ['empty/', 'outer/inner/']
+  )
+}
+
 async function movePin(page: Page, plain: Client): Promise<void> {
   await plain.putDir([{ path: 'old', content: 'a file' }], { ref: 'docs' })
   await plain.put('pinned', { title: 'pin.txt' })
@@ -107,6 +122,7 @@ test('a backup is removed with its states and schedule, and encrypted names and 
     await inBrowser(`${(await run(node, 'open', '--no-browser')).url}`, async ({ page }) => {
       await removeBackup(page, node, client)
       await renameEncrypted(page, client, plain)
+      await moveEmptyFolders(page, plain)
       await movePin(page, plain)
       await goTo(page, 'Buckets')
       await button(page, 'New bucket').click()

@@ -58,6 +58,12 @@ function pickNew(world: World, near: string | undefined): { folder: string; name
 
 const open = (world: World, page: Page, folder: string) => show(page, world.owner, world.files, folder)
 
+/** A tab can show the right rows while it lags behind what is inside them, or behind the trash. */
+async function openLatest(world: World, page: Page, folder: string): Promise<void> {
+  await page.reload()
+  await open(world, page, folder)
+}
+
 /**
  * Runs a step of the model, gives the page the same answers, and compares the two.
  * @param about the item's path. A tab's list may lag behind a folder at the top level, and then asks too
@@ -257,7 +263,7 @@ const restore: Action = async (world, page) => {
   const entry = world.oneOf(entries)
   const contents = await contentsOf(client, entry)
   world.log(`restore ${entry.label} of ${entry.name}`)
-  await open(world, page, '')
+  await openLatest(world, page, '')
   await choose(page, 'Deleted items')
   await page.waitForFunction(
     (count) => document.querySelectorAll('[aria-label=Trash] li').length === count,
@@ -290,7 +296,7 @@ const download: Action = async (world, page, _, near) => {
   if (path === undefined) return
   const size = world.files.get(path)
   world.log(`download ${path}`)
-  await open(world, page, model.parentOf(path))
+  await (size === undefined ? openLatest : open)(world, page, model.parentOf(path))
   const label = size === undefined ? 'Download as zip' : 'Download'
   const [name, content] = await saved(page, () => choose(page, label, model.nameOf(path)))
   await answerAll(page, (question) => assert.unreachable(question) as never)

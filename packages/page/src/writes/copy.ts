@@ -1,5 +1,5 @@
 /** Copies of files into another name, by their CIDs. They overwrite nothing, and a failure undoes them. */
-import { checkReadableObject, EMPTY_FILE, type StoredObject } from '@cairn/blocks'
+import { checkReadableObject, EMPTY_FILE, isInlined, type StoredObject } from '@cairn/blocks'
 import { putMetadataOf } from '@cairn/client/internal'
 import { counted } from '@cairn/core'
 import { api, bucketPath } from '../state/api.ts'
@@ -15,8 +15,8 @@ const FILES_MAX = 10_000
 /** Concurrent requests, which then share commits. A browser has six connections, and events take one. */
 const COPIES_AT_ONCE = 4
 
-/** An empty folder, with the MD5 of no bytes. */
-const FOLDER_MARKER = { cid: EMPTY_FILE, size: 0, etag: 'd41d8cd98f00b204e9800998ecf8427e' }
+/** An empty folder. Its upload gives it an ETag. */
+const FOLDER_MARKER = { cid: EMPTY_FILE, size: 0, etag: '' }
 
 type Content = Pick<StoredObject, 'cid' | 'size' | 'etag' | 'type'>
 
@@ -67,8 +67,8 @@ export async function copyAll(
     for (const copy of copies) {
       if (to === undefined) written.names.push(await createTopLevel(copy))
       await inGroups(targetsOf(copy, to), COPIES_AT_ONCE, async ([key, content]) => {
-        const isAdded = await addObject(to?.bucket ?? copy.name, key, content)
-        if (isAdded && to !== undefined) written.paths.push({ path: key, ifMatch: content.etag })
+        const etag = await addObject(to?.bucket ?? copy.name, key, content)
+        if (etag !== undefined && to !== undefined) written.paths.push({ path: key, ifMatch: etag })
         report(`Moved ${counted(++done, 'file')}…`)
       })
     }
@@ -100,12 +100,19 @@ function targetsOf({ name, isFolder, prefix, objects }: Copy, to: Folder | undef
   return targets.filter(([key]) => key !== '')
 }
 
-/** False for the marker of a folder that has one already. */
-async function addObject(bucket: string, key: string, { cid, size, etag, type }: Content): Promise<boolean> {
-  if (key.endsWith('/') && (await connected().bucket(bucket).info(key)) !== undefined) return false
-  const object = { cid: `${cid}`, size, etag, type }
-  await api('POST', bucketPath(bucket), { key, object, asPath: true, ifNoneMatch: '*' })
-  return true
+/** Returns the ETag of the copy. Undefined for the marker of a folder that has one already. */
+async function addObject(
+  name: string,
+  key: string,
+  { cid, size, etag, type }: Content
+): Promise<string | undefined> {
+  const bucket = connected().bucket(name)
+  if (key.endsWith('/') && (await bucket.info(key)) !== undefined) return undefined
+  const condition = { asPath: true, ifNoneMatch: '*' }
+  // The marker of an empty folder has no block that a copy could refer to.
+  if (isInlined(cid)) return (await bucket.put(key, cid.multihash.digest, condition)).etag
+  await api('POST', bucketPath(name), { key, object: { cid: `${cid}`, size, etag, type }, ...condition })
+  return etag
 }
 
 /** Others may have added to a new name already, so that goes to the trash. */
