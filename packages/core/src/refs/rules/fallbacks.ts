@@ -139,6 +139,8 @@ export function observeRecord<T extends Pick<Fallbacks, 'beforeShortage'>>(
   return { ...last, beforeShortage: earlierStates(record) }
 }
 
+type ClaimTest = (state: NameState) => Task<boolean>
+
 /** Decides which earlier states a name must retain. Call it before anything of the name is released. */
 export function* reviewFallbacks(
   before: Fallbacks,
@@ -153,10 +155,16 @@ export function* reviewFallbacks(
     return availability.online >= availability.needed && (yield* ports.hasCopies(state.root, base.root))
   }
 
+  // All copies of a root may be on offline nodes, and its claim with them.
+  const mayBeClaimed: ClaimTest = function* ({ root }) {
+    const claim = yield* ports.claimOn(root)
+    return claim === 'live' || (claim === 'unknown' && !availability.isAllOnline)
+  }
+
   if (isOutdated(latest, before)) return before
 
-  const listed = yield* unreleased(before.states, availability, ports)
-  const base = listed[0] ?? (yield* lastCounted(before, { latest, earlier }, ports))
+  const listed = yield* unreleased(before.states, mayBeClaimed)
+  const base = listed[0] ?? (yield* lastCounted(before, { latest, earlier }, mayBeClaimed))
   if (base === undefined || (yield* hasCopies(latest, base))) return { states: [], counted: latest }
 
   // Where copies lag behind a busy writer, the latest state never has them, but an older one soon does.
@@ -167,7 +175,7 @@ export function* reviewFallbacks(
   const mayHaveHadCopies = listed.length === 0 || isWritable || before.wasWritable === true
   const newest = retained.at(-1) as NameState
   const later = [...earlier, latest].filter(({ sequence }) => sequence > newest.sequence)
-  const added = mayHaveHadCopies ? yield* claimed(later.slice(-FALLBACKS_MAX), ports) : []
+  const added = mayHaveHadCopies ? yield* unreleased(later.slice(-FALLBACKS_MAX), mayBeClaimed) : []
   return { states: withinLimit(distinct([...retained, ...added])), wasWritable: isWritable }
 }
 
@@ -191,33 +199,20 @@ function isOutdated({ sequence }: NameState, { states, counted }: Fallbacks): bo
 function* lastCounted(
   { counted }: Fallbacks,
   { latest, earlier }: Pick<FallbackReview, 'latest' | 'earlier'>,
-  ports: FallbackPorts
+  mayBeClaimed: ClaimTest
 ): Task<NameState | undefined> {
   if (counted !== undefined && equalBytes(counted.root, latest.root)) return counted
   for (const state of counted === undefined ? earlier : [counted, ...earlier]) {
-    if (!equalBytes(state.root, latest.root) && (yield* ports.claimOn(state.root)) === 'live') return state
+    if (!equalBytes(state.root, latest.root) && (yield* mayBeClaimed(state))) return state
   }
   return undefined
 }
 
-/** Drops the fallbacks that another collector has released. An offline node may have an unknown one. */
-function* unreleased(
-  states: readonly NameState[],
-  { isAllOnline }: Availability,
-  ports: FallbackPorts
-): Task<NameState[]> {
+/** Leaves out the states that a collector has released. */
+function* unreleased(states: readonly NameState[], mayBeClaimed: ClaimTest): Task<NameState[]> {
   const remaining: NameState[] = []
-  for (const state of states) {
-    const claim = yield* ports.claimOn(state.root)
-    if (claim === 'live' || (claim === 'unknown' && !isAllOnline)) remaining.push(state)
-  }
+  for (const state of states) if (yield* mayBeClaimed(state)) remaining.push(state)
   return remaining
-}
-
-function* claimed(states: readonly NameState[], ports: FallbackPorts): Task<NameState[]> {
-  const found: NameState[] = []
-  for (const state of states) if ((yield* ports.claimOn(state.root)) === 'live') found.push(state)
-  return found
 }
 
 /** Oldest first, and each root once, with its latest sequence. */

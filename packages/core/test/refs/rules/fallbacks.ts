@@ -29,6 +29,8 @@ class Name {
   online = 3
   readonly replicated = new Set([1])
   readonly claimed = new Set([1])
+  /** The states whose roots are only on offline nodes. */
+  readonly asleep = new Set<number>()
   fallbacks: Fallbacks = { states: [] }
   counts = 0
 
@@ -47,11 +49,12 @@ class Name {
 
   /** Returns the sequences of the fallbacks. */
   collect(latest = this.latest): number[] {
-    const { claimed, replicated } = this
+    const { asleep, claimed, replicated } = this
     const counted = () => this.counts++
     const ports: FallbackPorts = {
       // biome-ignore lint/correctness/useYield: the model answers at once
       *claimOn(root) {
+        if (asleep.has(sequenceOf(root))) return 'unknown'
         return claimed.has(sequenceOf(root)) ? 'live' : 'tombstone'
       },
       // biome-ignore lint/correctness/useYield: the model answers at once
@@ -106,6 +109,20 @@ fallbacks('a state that got its copies just before the nodes went offline is ret
   name.online = 1
   name.write()
   assert.ok(name.collect().includes(2))
+})
+
+fallbacks('a state is retained although no online node knows the claim on its root', () => {
+  for (const restarts of [false, true]) {
+    const name = new Name()
+    name.collect()
+    name.write()
+    name.collect()
+    name.online = 1
+    name.asleep.add(2)
+    if (restarts) name.restart()
+    name.write()
+    assert.equal(name.collect(), [2, 3])
+  }
 })
 
 fallbacks('a burst at night does not push the last replicated states out of sight', () => {
