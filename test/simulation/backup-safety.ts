@@ -5,8 +5,16 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fileCallsOf } from './machine/file-calls.ts'
+import { wallClockMs } from './machine/machine.ts'
+import { updateFolder } from './random/update-folder.ts'
 import type { Host } from './scenario/host.ts'
-import { formFriendsNetwork, randomFiles, untilConnected, untilOffline } from './scenario/network.ts'
+import {
+  formFriendsNetwork,
+  formNetwork,
+  randomFiles,
+  untilConnected,
+  untilOffline
+} from './scenario/network.ts'
 import { DAY, MINUTE, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -53,6 +61,42 @@ test('a state is a success once it has left the laptop, and is tested a month la
     calls.writeFile('/docs/letter', sim.random.bytes(letter.length), { flush: true })
     calls.utimes('/docs/letter', 1_000, 1_000)
     await ann.cairn('backup sample docs', { exit: 7, prints: /differs from its backup/ })
+  }))
+
+test('the files of an absent disk outlast the runs that cannot list the previous state', () =>
+  simulate(SEED, async (sim) => {
+    const [laptop, ...others] = ['laptop', 'b', 'c', 'd'].map((name) => sim.host(name)) as [Host, ...Host[]]
+    await formNetwork(
+      sim,
+      sim.hosts.map((host) => [host, FLAGS])
+    )
+    const backUp = async (exit: number[], prints = /./) => {
+      laptop.writeFiles('/docs/letters', randomFiles(sim, 'letter', 1, 100))
+      await laptop.cairn('backup /docs --name docs --keep-last 1', { exit, prints })
+    }
+    const { machine } = laptop
+    const mount = (device: number) => {
+      const folder = machine.disk.createInode('directory', 0o755, wallClockMs(machine), device)
+      machine.disk.link([machine.disk.lookup('/docs')!, 'disk', folder])
+    }
+    await backUp([0])
+    const photos = randomFiles(sim, 'photo', 2, 1_000)
+    mount(2)
+    updateFolder(laptop, '/docs/disk', photos)
+    await backUp([0])
+    mount(machine.disk.lookup('/docs')!.device)
+
+    await Promise.all([laptop, ...others].map((host) => host.shutDown()))
+    await laptop.start('start')
+    await untilOffline(sim, laptop, others)
+    await sim.sleep(MINUTE)
+    for (const _ of [1, 2]) await backUp([6, 10], /No old states are removed/)
+
+    await Promise.all(others.map((host) => host.start('start')))
+    await untilConnected(sim, sim.hosts)
+    for (const _ of [1, 2]) await backUp([10])
+    await laptop.cairn('get docs/disk --output /restored', { exit: [0, 10] })
+    assert.equal(laptop.readFiles('/restored'), photos)
   }))
 
 test('a rewrite at night releases no state, and finishes once the friends have had their turns', () =>

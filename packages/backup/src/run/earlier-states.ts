@@ -9,6 +9,7 @@ import type { Context } from '../api/context.ts'
 import type { StateDescription } from '../states/description.ts'
 import { descriptionOf } from '../states/descriptions.ts'
 import { type BackupState, latestState, savedMsOf } from '../states/states.ts'
+import { doubtAbout } from './unlisted-states.ts'
 
 export interface Predecessor {
   root: BackupState['root']
@@ -21,7 +22,7 @@ export interface Predecessor {
 export interface Predecessors {
   /** Newest first. */
   all: Predecessor[]
-  /** Why one of them cannot be read now, although it is not lost. */
+  /** Why one of them cannot be read or listed now, although it is not lost. */
   failure: CairnError | undefined
 }
 
@@ -48,7 +49,8 @@ export async function predecessorsOf(
     all.push({ root, description, state })
     if (state !== undefined && description?.hasLastVersions === true) break
   }
-  return { all, failure }
+  const wasInDoubt = all.find(({ state }) => state !== undefined)?.description?.hasLastVersions === false
+  return { all, failure: failure ?? (await doubtAbout(context, { name, states, wasInDoubt })) }
 }
 
 function candidates(

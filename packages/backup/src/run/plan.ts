@@ -101,7 +101,7 @@ export async function planRun(
   const lastRun = (ref && backupReportOf(ref)) ?? states[0]
   const gapMs = lastRun && implausibleGapMs(lastRun.atMs, Date.now())
   const isFolder = sources.root !== '-' && (await ifExists(stat(sources.root)))?.isFile() !== true
-  const predecessors = await predecessorsOf(context, name, isFolder ? { states, partial } : NO_STATES)
+  const predecessors = isFolder ? await predecessorsOf(context, name, { states, partial }) : NO_PREDECESSORS
   const described = predecessors.all.filter(({ description }) => description !== undefined)
   const previous = described.find(({ state }) => state !== undefined) ?? described[0]
   const changes: BackupSettings = {
@@ -134,7 +134,7 @@ export async function planRun(
 }
 
 /** A single file or a stream has no entries that could be missing. */
-const NO_STATES = { states: [], partial: undefined }
+const NO_PREDECESSORS: Predecessors = { all: [], failure: undefined }
 
 /** An unencrypted backup that has left out hidden files must not disclose `.ssh` after an upgrade. */
 export async function mayGainHiddenFiles(
