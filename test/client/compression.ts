@@ -3,7 +3,7 @@
 // beside others
 import { COMPRESSED_CAR_TYPE, cidOf, keyOf } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
-import { CairnError, concat } from '@cairn/core'
+import { concat } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
@@ -25,8 +25,6 @@ interface Line {
   down: number
   /** The headers of the last response with blocks. */
   headers?: Headers
-  /** Treats compressed CARs as release 0.4.0 does. */
-  isOldNode?: boolean
   /** Changes each response with blocks. */
   damage?: (body: Uint8Array) => void
 }
@@ -39,11 +37,8 @@ interface Site {
 
 function lineTo(url: string, token: string, where: 'remote' | 'local'): Line {
   const forward = async (input: string, init: RequestInit = {}): Promise<Response> => {
-    const { accept, ...headers } = (init.headers ?? {}) as Record<string, string>
-    if (line.isOldNode && headers['content-type'] === COMPRESSED_CAR_TYPE)
-      return Response.json({ error: new CairnError('BAD_REQUEST', 'unknown content type') }, { status: 400 })
     line.up += (init.body as Uint8Array | undefined)?.length ?? 0
-    const response = await fetch(input.replace(REMOTE_URL, url), line.isOldNode ? { ...init, headers } : init)
+    const response = await fetch(input.replace(REMOTE_URL, url), init)
     const body = new Uint8Array(await response.arrayBuffer())
     line.down += body.length
     if (input.includes('/v1/blocks')) {
@@ -146,7 +141,7 @@ compression(
 )
 
 compression(
-  'blocks travel uncompressed on one machine, with a node of 0.4.0, and with compression off',
+  'blocks travel uncompressed on one machine and with compression off',
   withSite(1, async ({ net, connect }) => {
     const node = net.at(0)
     const roundTrip = async (line: Line, seed: number): Promise<boolean> => {
@@ -157,10 +152,6 @@ compression(
       return (await shellOf(node).store.heads([keyOf(cid)]))[0]?.compressed === true
     }
     assert.ok(await roundTrip(connect('local'), 1), 'the node compresses')
-    assert.ok(
-      await roundTrip(Object.assign(connect('remote'), { isOldNode: true }), 2),
-      'the node compresses'
-    )
 
     const unaware = connect('remote')
     await unaware.client.put(text(200_000, 3), BARE)

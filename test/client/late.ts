@@ -9,7 +9,14 @@ import { serveNode } from '../../packages/gateway/test/support/splitting.ts'
 
 const late = suite('a client of slow nodes')
 
-const REPORT: UsageReport = { names: [], blocks: 3, bytes: 30 }
+const REPORT: UsageReport = {
+  names: [],
+  blocks: 3,
+  bytes: 30,
+  logicalBytes: 30,
+  stored: { nodes: 1, bytes: 30, savedBytes: 0 },
+  garbage: { blocks: 0, bytes: 0 }
+}
 /** Makes the node stream progress lines however quickly it finishes. */
 const LINES_AT_ONCE = { linesMs: 0, blanksMs: 0, signMs: 1 }
 

@@ -84,27 +84,19 @@ names(
 )
 
 names(
-  'for a node without inlined payloads, content and name are sent separately',
-  withThree(async ({ nodes }) => {
+  'a node refuses blocks in the request for a name, after which a client of 0.6.0 uploads them',
+  withThree(async ({ nodes, client }) => {
     const [node] = nodes as [CairnNode]
+    const { cid } = await client(0).put('one')
     const server = await serveNode(node, { onStop: () => {} })
-    let refused = 0
-    /** Imitates an older node, which has the route but rejects this field. */
-    const older: typeof fetch = async (input, init) => {
-      const requested = typeof init?.body === 'string' ? (JSON.parse(init.body) as object) : {}
-      if (!('car' in requested)) return fetch(input, init)
-      refused++
-      const error = { code: 'BAD_REQUEST', message: 'Unrecognized key: "car"' }
-      return Response.json({ error }, { status: 400 })
-    }
     try {
-      const client = createClient({ url: server.url, token: node.token as string, fetch: older })
-      for (const name of ['one', 'two']) {
-        const { ref, replicas } = await client.put(name, { ref: { name } })
-        assert.equal([ref?.sequence, replicas], [1, 3])
-        assert.is(await (await client.get(name)).text(), name)
-      }
-      assert.is(refused, 1, 'it is asked once')
+      const response = await fetch(`${server.url}/v1/refs/${node.network.owner}/one`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${node.token}`, 'content-type': 'application/json' },
+        body: JSON.stringify({ root: `${cid}`, car: '00' })
+      })
+      assert.is(((await response.json()) as { error: { code: string } }).error.code, 'BAD_REQUEST')
+      assert.equal(await client(0).refs.list(), [])
     } finally {
       await server.close()
     }

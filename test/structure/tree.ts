@@ -87,8 +87,8 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'routes',
     'in-process'
   ],
-  gateway: ['http', 's3', 'import', 'web', 'routes'],
-  client: ['nodes', 'download', 'encryption', 'names', 'upload', 'summary'],
+  gateway: ['migrations', 'http', 's3', 'import', 'web', 'routes'],
+  client: ['migrations', 'nodes', 'download', 'encryption', 'names', 'upload', 'summary'],
   page: [
     'text',
     'state',
@@ -101,8 +101,20 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'backups',
     'sections'
   ],
-  backup: ['api', 'progress', 'policy', 'caches', 'files', 'states', 'upload', 'restore', 'run', 'recovery'],
-  cli: ['output', 'session', 'machine', 'local', 'commands'],
+  backup: [
+    'api',
+    'progress',
+    'policy',
+    'caches',
+    'files',
+    'migrations',
+    'states',
+    'upload',
+    'restore',
+    'run',
+    'recovery'
+  ],
+  cli: ['migrations', 'output', 'session', 'machine', 'local', 'commands'],
   simulator: ['engine', 'cluster', 'buckets', 'experiments', 'scenario', 'mutants']
 }
 

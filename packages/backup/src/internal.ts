@@ -14,6 +14,7 @@ export { checkNotOwn } from './files/own-directories.ts'
 export { METADATA_FILE, metadataOptions } from './files/posix-metadata.ts'
 export { commonParent, pathBelow, type Sources, sourcesOf, walkSources } from './files/sources.ts'
 export { measure } from './files/tree-size.ts'
+export { retainedStates, warnOfExposedKeys } from './migrations/exposed-keys.ts'
 export { hiddenText, incompleteText, prunedText, scheduleText } from './policy/messages.ts'
 export {
   overdue,
@@ -80,7 +81,6 @@ export { blocksOf, cidText, find, withRoot } from './states/dag.ts'
 export { parseDagPath } from './states/dag-path.ts'
 export { sourcePathsOf } from './states/description.ts'
 export { descriptionIfReadable, knownOriginOf, type Origin, originOf } from './states/descriptions.ts'
-export { retainedStates, warnOfExposedKeys } from './states/exposed-keys.ts'
 export {
   isLocked,
   type LockedState,

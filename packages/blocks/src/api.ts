@@ -66,7 +66,7 @@ export interface CopyCount {
 
 export interface Pin {
   /** The shared key of a private network; elsewhere the node that made the pin. */
-  owner?: PeerId
+  owner: PeerId
   root: CID
   upload: string
   name?: string | undefined
@@ -226,8 +226,8 @@ export interface LendingStatus {
   /** Block bytes uploaded to other nodes in this hour and in the last 24 hours. */
   sentInHour: number
   sentInDay: number
-  /** The same in the last 31 days. Absent before 0.5.0. */
-  sentInMonth?: number | undefined
+  /** The same in the last 31 days. */
+  sentInMonth: number
   hourBytes?: number | undefined
   dayBytes?: number | undefined
   monthBytes?: number | undefined
@@ -298,14 +298,12 @@ export interface NodeStatus extends Safety {
   alive: number
   members: number
   usage: Usage
-  /** The node's disks. Absent if the node runs version 0.1.0. */
-  disks?: DiskStatus[] | undefined
+  disks: DiskStatus[]
   scrub: ScrubStatus
   /** The end of the last background walk of all names, in ms since 1970. Absent before the first. */
   walkedMs?: number | undefined
   damage: DamageStatus
-  /** Absent if the node runs a version before 0.4.0. */
-  connection?: Connectivity | undefined
+  connection: Connectivity
   /** This node's last repair estimate, and the actual duration. */
   forecast?: Forecast | undefined
   /** In a public network: how long data put through this node is retained while the node is offline, ms. */
@@ -439,15 +437,15 @@ export interface UsageReport {
   /** The sum over all names, each block counted once. */
   blocks: number
   bytes: number
-  /** The size of every version of every name, as if none shared a block. Absent up to release 0.2.0. */
-  logicalBytes?: number
+  /** The size of every version of every name, as if none shared a block. */
+  logicalBytes: number
   /**
    * The blocks on the nodes that answered, with every copy counted: their size on disk, and what compression
-   * saves. In an open network, only the answering node counts. Absent up to release 0.2.0.
+   * saves. In an open network, only the answering node counts.
    */
-  stored?: { nodes: number; bytes: number; savedBytes: number }
-  /** The unclaimed blocks on the answering node, which await collection. Absent up to release 0.2.0. */
-  garbage?: { blocks: number; bytes: number }
+  stored: { nodes: number; bytes: number; savedBytes: number }
+  /** The unclaimed blocks on the answering node, which await collection. */
+  garbage: { blocks: number; bytes: number }
   /** In a network of friends: the space that each person offers and uses. */
   people?: PersonUsage[] | undefined
 }

@@ -146,21 +146,14 @@ export function helpArgumentsOf(args: readonly string[], root: Command): readonl
   return rest.toSpliced(optionAt < 0 ? rest.length : optionAt, 0, '--help')
 }
 
-const LATER_BACKUP_COMMANDS = ['diff', 'restore', 'redate', 'find', 'rewrite', 'confirm', 'sample']
-
-/**
- * In 0.2.0, `cairn backup diff --name NAME` backed up a folder called diff. The commands that were added
- * since have no `--name`, so that line keeps its meaning.
- * A command for `--stdin-from-command` needs `run` too, or its own `-h` would print the help of `backup`.
- */
+/** A command for `--stdin-from-command` needs `run`, or its own `-h` would print the help of `backup`. */
 export function backupArgumentsOf(args: readonly string[], root: Command): readonly string[] {
   const at = args.findIndex((_, i) => firstPositional(args.slice(0, i + 1), root) !== undefined)
   const word = firstPositional(args.slice(at + 1), root) ?? ''
-  const isFolder = LATER_BACKUP_COMMANDS.includes(word) && args.some((arg) => /^--name(=|$)/.test(arg))
   const hasSubcommand =
     ['run', 'schedule'].includes(word) && args[args.indexOf(word, at + 1) - 1] !== '--name'
   const runsCommand = args.includes('--stdin-from-command') && args.includes('--') && !hasSubcommand
-  return args[at] === 'backup' && (isFolder || runsCommand) ? args.toSpliced(at + 1, 0, 'run') : args
+  return args[at] === 'backup' && runsCommand ? args.toSpliced(at + 1, 0, 'run') : args
 }
 
 function globalProgram(): Command {

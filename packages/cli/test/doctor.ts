@@ -8,7 +8,7 @@ import { nodeToForget } from '../src/commands/forget.ts'
 
 const doctor = suite('doctor')
 
-function lines(outlook: Partial<Outlook>, disks?: DiskStatus[]): string {
+function lines(outlook: Partial<Outlook>, disks: DiskStatus[] = []): string {
   return machineChecks({ ports: [], told: [], seen: [], isPublic: false, ...outlook }, disks)
     .map(({ ok, message }) => `${ok ? 'ok' : 'fault'} ${message}`)
     .join('\n')
@@ -17,7 +17,7 @@ function lines(outlook: Partial<Outlook>, disks?: DiskStatus[]): string {
 const clocksAt = (offsets: number[], errorMs = 1) =>
   offsets.map((aheadMs, i) => ({ by: 'x' as never, name: `n${i}`, aheadMs, errorMs }))
 
-doctor('nothing is judged that an older node does not report', () => {
+doctor('nothing is judged that a node does not report', () => {
   assert.is(lines({}), '')
 })
 
@@ -62,7 +62,11 @@ const peersOf = (...texts: string[]) =>
 
 doctor('a dead node and missing copies are faults, and a node that left is not', () => {
   const faults = (peers: PeerInfo[], verdict: 'healthy' | 'lost' = 'healthy') =>
-    networkChecks(peers, { verdict, reason: 'why' }).flatMap(({ ok, message }) => (ok ? [] : [message]))
+    networkChecks(peers, {
+      verdict,
+      reason: 'why',
+      connection: { type: 'direct', relays: [], message: '' }
+    }).flatMap(({ ok, message }) => (ok ? [] : [message]))
   assert.equal(faults(peersOf('attic alive', 'cellar left')), [])
   assert.equal(faults(peersOf('attic alive'), 'lost'), ['status LOST: why'])
   assert.match(

@@ -1,7 +1,6 @@
 /** Another owner's names, pins and backups are reached only as `OWNER/NAME`, and only for reading. */
 // limit: 120 s
 import { join } from 'node:path'
-import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { statusByUrl } from './support/by-url.ts'
@@ -13,7 +12,7 @@ const test = suite('owners')
 const STATE = 'docs@2020-01-01T000000'
 
 test("a stranger's content needs its owner, and removing it leaves mine of the same name", () =>
-  withStranger(async ({ cairn, put, folder, node, url }, { id, client: theirs }) => {
+  withStranger(async ({ cairn, put, folder, node }, { id, client: theirs }) => {
     const files = ['a.txt', 'b.txt'].map((path) => ({ path, content: 'theirs' }))
     const { cid } = await theirs.putDir(files, { ref: { name: 'docs' } })
     for (const name of ['notes', STATE]) await theirs.pins.add(cid, { name })
@@ -47,16 +46,6 @@ test("a stranger's content needs its owner, and removing it leaves mine of the s
     for (const command of ['backup rm', 'ref rm', 'ref rollback'])
       assert.is((await cairn(...command.split(' '), `${id}/docs`)).exit, 4, command)
     assert.is((await cairn('ls', '--json')).stdout, mine)
-
-    /** A node of 0.3.0 lists everyone's pins, without owners. */
-    const older: typeof fetch = async (input, init) => {
-      if (new URL(`${input}`).pathname !== '/v1/pins') return await fetch(input, init)
-      const all = [...(await node.pins()), ...(await node.pins(id))]
-      return Response.json({ pins: all.map(({ owner: _, ...pin }) => ({ ...pin, root: `${pin.root}` })) })
-    }
-    const { pins } = createClient({ url, token: node.token, fetch: older })
-    assert.equal(await pins.list(), await node.client.pins.list())
-    assert.equal(await pins.list({ owner: id }), await theirs.pins.list())
   }))
 
 test("rm of a path in a key's name leaves the network's name of the same spelling", () =>

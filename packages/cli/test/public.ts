@@ -131,7 +131,7 @@ strangers('doctor explains why a node is unreachable, and the fix', async () => 
     [{ ...outlook, told: ['/ip4/127.0.0.1/tcp/4001/p2p/x'], seen: [seen] }, false, /--listen 0.0.0.0:4001/]
   ]
   for (const [reported, isReached, advice] of cases) {
-    const output = diagnose(reported)
+    const output = diagnose(reported, { type: 'unknown', relays: [], message: '' })
     assert.is(output.isReached, isReached)
     assert.match(output.advice.join('\n'), advice)
   }

@@ -104,12 +104,7 @@ async function namesToChange(client: Client, replicas: number, signal: AbortSign
 
 /** Changes only the factor: the pin may have been removed, or given another lifetime, since it was listed. */
 async function changePin(client: Client, pin: OpenedPin, change: Pick<PinOptions, 'replicas' | 'signal'>) {
-  const { root, hiddenAs: name = pin.name, lifetimeMs } = pin
-  const options = { ...change, ...(name === undefined ? {} : { name, hide: false }) }
-  try {
-    return await client.pins.add(root, { ...options, mustExist: true })
-  } catch (error) {
-    if (!CairnError.is(error, 'BAD_REQUEST')) throw error
-    return await client.pins.add(root, { ...options, lifetimeMs }) // a node before 0.4.0
-  }
+  const { root, hiddenAs: name = pin.name } = pin
+  const label = name === undefined ? {} : { name, hide: false }
+  return await client.pins.add(root, { ...change, ...label, mustExist: true })
 }

@@ -7,7 +7,6 @@ import { checkCopiesOfName } from './claims/copy-check.ts'
 import { lossToken } from './health/loss-token.ts'
 import type { Claimer } from './home/claim-signer.ts'
 import { withExpiry } from './names/expiry.ts'
-import { nameInline } from './names/inline-create.ts'
 import { readConfirmingAbsence } from './names/public-read.ts'
 import { wantOf } from './names/ref-updates.ts'
 import type { Siblings } from './shell/people.ts'
@@ -34,10 +33,9 @@ export function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Sibling
   const { refs } = shell
   return {
     get: async (ref, options) => withExpiry(shell, await readConfirmingAbsence(shell, ref, options)),
-    async set(name, request, owner = shell.id, { onProgress, brought, restricted } = {}) {
+    async set(name, request, owner = shell.id, { onProgress, restricted } = {}) {
       refuseCid(name, request)
       const by = siblings.signers().find(({ id }) => id === owner) ?? signerOf(shell, owner)
-      if (brought !== undefined) return await nameInline(shell, name, { request, by, brought })
       // Any node may update the network's names, so a split vote is resolved automatically.
       return await ownNames.set(name, by === shell ? request : { settle: true, ...request }, by, {
         onProgress,

@@ -53,7 +53,7 @@ interface CacheFileId {
   settings?: string
 }
 
-/** The stat caches of releases up to 0.5.0, which may have missed writes through a memory mapping. */
+/** An obsolete format of the stat cache, which may have missed writes through a memory mapping. */
 const OBSOLETE_EXTENSION = '.stats'
 /** The first line. */
 const CHECKSUM_BYTES = 65

@@ -82,7 +82,7 @@ function filesOf(home: string, id: StatCacheId, limits: LimitTracker) {
   // Without inodes, a file of another folder could pass for the same.
   const [byName, byPath] = [fileFor(name), fileFor(resolve(path), name)]
   const isByPath = ignoreInode || isFile
-  return { file: isByPath ? byPath : byName, other: isByPath ? byName : byPath, isByPath }
+  return { file: isByPath ? byPath : byName, other: isByPath ? byName : byPath }
 }
 
 export const touchStatCache = (home: string, id: StatCacheId, limits: LimitTracker): Promise<void> =>
@@ -94,10 +94,9 @@ export async function openStatCache(
   limits = trackLimits()
 ): Promise<StatCache> {
   const { ignoreInode = false, isFile = false } = id
-  const { file, other, isByPath } = filesOf(home, id, limits)
+  const { file, other } = filesOf(home, id, limits)
   const settling = createSettling(await settlingTimeMs())
-  // Version 0.5.1 always included the path.
-  const previous = (await openIndexed(file)) ?? (isByPath ? undefined : await openIndexed(other))
+  const previous = await openIndexed(file)
   const next = file.createWriter()
   let [files, bytes] = [0, 0]
   const append = (line: Uint8Array): void => {

@@ -50,7 +50,7 @@ export function metadataRestore(target: string, flags: MetadataOptions): Metadat
       fileAttributes({ path }) {
         if (path.length !== 1 || path[0] !== METADATA_FILE) return undefined
         isInTree = true
-        return METADATA_ATTRIBUTES // version 0.2.0 stored no mode
+        return METADATA_ATTRIBUTES // an old backup has no mode for it
       }
     },
     record({ path, done }) {

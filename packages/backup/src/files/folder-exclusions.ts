@@ -1,8 +1,8 @@
 /**
  * Exclusions that belong to one folder of a backup. A run applies every `--exclude` argument to each folder,
  * so such an exclusion is stored with its folder's name: `../Documents/cache/`. That matches in no other
- * folder, holds under any home folder, and means the same to release 0.6.0. The web UI shows and takes it as
- * a *full pattern*, which starts with the folder's absolute path.
+ * folder, and holds under any home folder. The web UI shows and takes it as a *full pattern*,
+ * which starts with the folder's absolute path.
  */
 import { existsSync } from 'node:fs'
 import {

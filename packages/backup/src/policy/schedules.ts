@@ -30,7 +30,7 @@ export interface TimeOfDay {
 
 export interface Schedule {
   name: string
-  /** The first of `paths`. Version 0.2.0 wrote only this. */
+  /** The first of `paths`. An old schedule has only this. */
   path: string
   /** With `--stdin-from-command` among the arguments: the command. */
   paths?: string[]
@@ -74,7 +74,7 @@ export interface Pending {
   savedMs: number
   /** The signing key that owns the name, if it is not the node's. */
   key?: string | undefined
-  /** The update of the backup's record. Version 0.2.0 wrote none. */
+  /** The update of the backup's record. An old file has none. */
   run?: BackupRun
 }
 

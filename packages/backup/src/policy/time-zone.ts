@@ -11,7 +11,7 @@ const DAY_MS = 86_400_000
 /** By time zone. Creating one costs as much as a hundred conversions. */
 const formats = new Map<string, Intl.DateTimeFormat>()
 
-/** ICU's name for an empty TZ, which means UTC. Version 0.3.0 stored it. */
+/** ICU's name for an empty TZ, which means UTC. Old schedules may have it. */
 const UNKNOWN = 'Etc/Unknown'
 /** ICU accepts these, but reads BST as Bangladesh, for example. */
 const AMBIGUOUS = /^[ABCI]ST$/i

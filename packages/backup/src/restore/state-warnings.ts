@@ -3,6 +3,7 @@ import { labelOfTitle, parseStateTitle } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
 import { BACKUP_REPORT, CairnError, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { isMarkedIncomplete } from '../migrations/undescribed.ts'
 import { incompleteText } from '../policy/messages.ts'
 import { descriptionOf } from '../states/descriptions.ts'
 import { backupOfPartialPath, partialOf } from '../states/partial.ts'
@@ -15,7 +16,6 @@ import {
   parseNameAtState,
   statesToRead
 } from '../states/states.ts'
-import { isMarkedIncomplete } from '../states/undescribed.ts'
 
 /** The content has been written, so a failure is only a warning. */
 export async function warnOfState(context: Context, what: string, { isBackup = false } = {}): Promise<void> {

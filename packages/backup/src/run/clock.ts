@@ -25,7 +25,7 @@ export async function unconfirmedClockText({
 }: Pick<Context, 'client' | 'signal'>): Promise<string | undefined> {
   const nodesMs = await (await client()).confirmedTime({ signal }).catch((error: unknown) => {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    return Date.now() // a node of 0.6.0 shows the clocks only in its receipts
+    return Date.now() // a node of the previous release shows the clocks only in its receipts
   })
   if (nodesMs !== undefined) return aheadText(nodesMs)
   return 'no second node is online to confirm the date.\n  A later run removes them.'
@@ -37,8 +37,7 @@ export async function unconfirmedClockText({
  */
 export async function checkClock({ client, signal }: Pick<Context, 'client' | 'signal'>): Promise<void> {
   const problem = await (await client()).clockProblem({ signal }).catch((error: unknown) => {
-    // The node is of an earlier release, or the token may only write.
-    if (CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'FORBIDDEN')) return undefined
+    if (CairnError.is(error, 'FORBIDDEN')) return undefined // the token may only write
     throw error
   })
   const nowMs = Date.now()

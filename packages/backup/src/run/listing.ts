@@ -7,6 +7,7 @@ import { backupReportOf, CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { Skipped } from '../api/results.ts'
 import { commonParent, pathBelow } from '../files/sources.ts'
+import { isMarkedIncomplete } from '../migrations/undescribed.ts'
 import { incompleteText, shrunkText } from '../policy/messages.ts'
 import { isInFuture, shrunkFrom } from '../policy/retention.ts'
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
@@ -25,7 +26,6 @@ import {
   withFileBytes
 } from '../states/states.ts'
 import { lastSurvivor } from '../states/survival.ts'
-import { isMarkedIncomplete } from '../states/undescribed.ts'
 import { gapText, misdatedText } from './prune.ts'
 
 /** The most unreadable entries that a listing names. */

@@ -183,7 +183,7 @@ async function replicasOf(context: Context, ref: Ref | undefined): Promise<numbe
   return Math.max(ref.replicas, (await (await context.client()).node()).network.replicas)
 }
 
-/** More states than the default keeps were made with a retention that version 0.2.0 did not record. */
+/** More states than the default keeps were made with a retention that was not recorded. */
 export async function defaultRetention(context: Context, plan: Plan): Promise<BackupSettings['retention']> {
   if (plan.settings.retention !== undefined) return undefined
   const states = await statesOf(await context.client(), plan.options.name, context.signal)

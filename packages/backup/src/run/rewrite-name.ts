@@ -3,10 +3,10 @@ import type { Ref } from '@cairn/client'
 import { putFacts, withPutOf } from '@cairn/client/internal'
 import { BACKUP_REPORT, omitUndefined } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { withInheritedMark } from '../migrations/undescribed.ts'
 import type { BackupSettings } from '../policy/settings.ts'
 import { withPurged } from '../states/purge.ts'
 import { readBackupRecord, withChangedSettings } from '../states/record.ts'
-import { withInheritedMark } from '../states/undescribed.ts'
 import type { Rewriting, Staged } from './rewrite-tree.ts'
 
 type Root = NonNullable<Ref['root']>

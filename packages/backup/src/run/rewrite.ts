@@ -7,12 +7,12 @@
 import { labelOfTitle } from '@cairn/blocks'
 import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { isMarkedIncomplete } from '../migrations/undescribed.ts'
 import { type CopyComparison, compareCopies } from '../states/copies.ts'
 import { foreignPartialText, savePartial } from '../states/partial.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
 import { removeSideName } from '../states/side-names.ts'
 import { isDecrypted, removeState } from '../states/states.ts'
-import { isMarkedIncomplete } from '../states/undescribed.ts'
 import { publish } from './publish.ts'
 import { markIncomplete, rememberPurged, replaceRoot, withContentOf } from './rewrite-name.ts'
 import {

@@ -10,11 +10,11 @@ import { CairnError, DAMAGED_MARK, quoted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { BackupResult, SavedState } from '../api/results.ts'
 import type { FileSelection } from '../files/file-selection.ts'
+import { warnOfExposedKeys } from '../migrations/exposed-keys.ts'
 import { writeRecord } from '../policy/schedules.ts'
 import { type BackupRun, settingsText } from '../policy/settings.ts'
 import { blocksOf } from '../states/dag.ts'
 import { cacheDescription } from '../states/descriptions.ts'
-import { warnOfExposedKeys } from '../states/exposed-keys.ts'
 import { removeObsoletePartial } from '../states/partial.ts'
 import { absolutePaths, isForeignPlainName, nameTakenError } from '../states/plain-name.ts'
 import { readBackupRecord, withBackupRecord } from '../states/record.ts'
@@ -232,7 +232,7 @@ async function putWithRecord(
 ): Promise<Uploaded> {
   const { name } = plan.options
   const amend: UploadOptions['amend'] = async (metadata, update, selection) => {
-    const { before, root, encrypted: encrypt, sentBytes = 0 } = update
+    const { before, root, encrypted: encrypt, sentBytes } = update
     attempt.sentBytes = sentBytes
     // Another person may have created the plain name during this run.
     const isHidden = plan.ref === undefined ? encrypt : plan.ref.hiddenAs !== undefined

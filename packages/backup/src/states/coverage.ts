@@ -14,13 +14,13 @@ import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
 import { excludingPaths, ignoringAsRecorded, type RecordedRules } from '../files/ignore-rules.ts'
 import { pathBelow } from '../files/sources.ts'
+import { isMarkedIncomplete, recordedSources } from '../migrations/undescribed.ts'
 import type { BackupSettings } from '../policy/settings.ts'
 import type { Found } from './dag.ts'
 import { readDescription, type StateDescription } from './description.ts'
 import { descriptionIfReadable } from './descriptions.ts'
 import { backupRef, readBackupRecord } from './record.ts'
 import { type BackupState, findState, latestState, statesOf } from './states.ts'
-import { isMarkedIncomplete, recordedSources } from './undescribed.ts'
 
 type Path = readonly string[]
 type IgnoreRules = NonNullable<WalkPathOptions['ignores']>

@@ -3,6 +3,7 @@ import { CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { descriptionCache } from '../caches/description-cache.ts'
 import { commonParent } from '../files/sources.ts'
+import { recordedSources } from '../migrations/undescribed.ts'
 import { blocksOf } from './dag.ts'
 import {
   decodeDescription,
@@ -13,7 +14,6 @@ import {
 } from './description.ts'
 import { backupRef, lastRunOf, readBackupRecord } from './record.ts'
 import type { BackupState } from './states.ts'
-import { recordedSources } from './undescribed.ts'
 
 type Root = BackupState['root']
 

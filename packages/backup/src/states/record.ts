@@ -7,8 +7,8 @@ import { sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_RECORD, openBackupRecord } from '@cairn/client/internal'
 import { BACKUP_REPORT, BACKUP_SETTINGS, backupReportOf, encodeBackupReport, METADATA_MAX } from '@cairn/core'
+import { incompleteMarksIn } from '../migrations/undescribed.ts'
 import type { BackupRun, BackupSettings } from '../policy/settings.ts'
-import { incompleteMarksIn } from './undescribed.ts'
 
 type Metadata = Ref['metadata']
 type Root = NonNullable<Ref['root']>
@@ -20,7 +20,7 @@ const FREE_KEYS = 2
 
 export interface BackupRecord extends Pick<BackupRun, 'interval'> {
   settings: BackupSettings
-  /** The absolute paths of the backup. Version 0.3.0 recorded them only if there were several. */
+  /** The absolute paths of the backup. An old record has them only if there are several. */
   sources?: string[] | undefined
   /** True if there is a record, but it needs another encryption key or a newer version. */
   isUnreadable?: boolean

@@ -2,7 +2,7 @@
 import type { Client, Ref } from '@cairn/client'
 import { isUnreadable, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { retainedStates } from '../states/exposed-keys.ts'
+import { retainedStates } from '../migrations/exposed-keys.ts'
 
 /** The most states that the warning lists. */
 const LISTED_MAX = 10

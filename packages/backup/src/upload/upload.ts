@@ -154,7 +154,7 @@ function refHooks(options: UploadOptions, selection: FileSelection, isLast: () =
   const hooks: RefHooks = {
     async amend(metadata, update) {
       if (isLast()) return (await options.amend?.(metadata, update, selection)) ?? metadata
-      const { root, encrypted: isEncrypted, sentBytes = 0 } = update
+      const { root, encrypted: isEncrypted, sentBytes } = update
       throw new EndOfPass({ root, metadata, isEncrypted, replicas: options.replicas, sentBytes })
     },
     async fallbackTitle(content) {

@@ -61,7 +61,6 @@ caches('a snapshot has another device and path, and only --ignore-inode accepts 
     assert.ok((await openAt('monday', true)).known(['a'], remounted))
     assert.not((await openAt('monday', true)).known(['a'], { ...remounted, mtimeNs: 1n }))
     assert.not((await openAt('tuesday', true)).known(['a'], remounted))
-    assert.ok((await openAt('monday')).known(['a'], was), 'version 0.5.1 also included the path in the key')
   })
 )
 

@@ -17,7 +17,7 @@ function canExposeOrDelete({ policy, acl, lifecycle }: BucketSettings): boolean 
   return (policy ?? acl ?? lifecycle) !== undefined
 }
 
-/** The strictest feature in use that writers of 0.1.0 would break. */
+/** The strictest feature in use that a writer without the rules would break. */
 export function rulesMarkOf({ objectLock, versioning, quota }: BucketSettings): RulesMark | undefined {
   return objectLock ? 'lock' : versioning ? 'versioning' : quota ? 'quota' : undefined
 }

@@ -7,8 +7,8 @@
  *     MD5 (NAME) = HEX
  *     SHA256 (NAME) = HEX
  *
- * Files are in walk order. A file without digests has no entry. Releases up to 0.6.0 could write its first
- * line alone, which a reader skips. Version 1 of the format stays readable.
+ * Files are in walk order. A file without digests has no entry. A stored record may have the first line of
+ * an entry alone, which a reader skips. Version 1 of the format stays readable.
  */
 import { CID } from 'multiformats/cid'
 import { textOfCid } from '../dag/default-cid.ts'

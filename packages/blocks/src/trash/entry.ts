@@ -5,13 +5,13 @@
 import { isTrashName, type PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
-/** Release 0.4.0 knows only format 1, and would take the root of a removal for a bucket. */
+/** The root of format 1 is a bucket, and that of format 2 a directory. */
 const FORMATS = { delete: '1', move: '1', remove: '2' } as const
 
 export interface TrashEntry {
   id: string
   /** The owner of the ref that stores the entry. */
-  owner?: PeerId
+  owner: PeerId
   /** The name whose files were deleted or moved. */
   name: string
   /**

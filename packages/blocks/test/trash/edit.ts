@@ -41,6 +41,7 @@ async function bucketWith(keys: string[], onRetain = async (_: EditedBucket): Pr
     return {
       ...update,
       id: '',
+      owner: 'owner' as TrashEntry['owner'],
       name: '',
       encrypted: false,
       createdMs: 0,

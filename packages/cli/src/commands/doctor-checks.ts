@@ -1,4 +1,4 @@
-/** The checks of `cairn doctor` on the machine and the network. What an older node omits is not judged. */
+/** The checks of `cairn doctor` on the machine and the network. */
 import type { DiskStatus, Outlook } from '@cairn/blocks'
 import type { NodeStatus, PeerInfo } from '@cairn/client'
 import { quotaText, seatText } from '@cairn/core'
@@ -18,7 +18,7 @@ export interface Check {
   message: string
 }
 
-export function machineChecks(outlook: Outlook, disks: readonly DiskStatus[] = []): Check[] {
+export function machineChecks(outlook: Outlook, disks: readonly DiskStatus[]): Check[] {
   const { unresolved = [], openFiles } = outlook
   return [
     ...unresolved.map(dnsCheck),
@@ -48,7 +48,7 @@ export function networkChecks(
     if (asleep) return [{ check: 'nodes', ok: true, message: `node ${name} is asleep` }]
     const target = nodes.some((one) => one.id !== id && one.name === name && one.state === 'dead') ? id : name
     const message =
-      relays !== undefined && connection?.type === 'outbound'
+      relays !== undefined && connection.type === 'outbound'
         ? `node ${name} is behind a router, and cannot be reached without a relay`
         : `node ${name} is offline: start it, or if it is lost for good, run cairn forget ${target}`
     return [{ check: 'nodes', ok: false, message }]

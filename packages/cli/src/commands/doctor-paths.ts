@@ -18,7 +18,7 @@ export function pathChecks(
   const pairs = (result: PathCheck['result']) => paths.filter((path) => path.result === result)
   const [working, untested] = [pairs('ok'), pairs('untested')]
   const summary = `large packets pass between ${working.length} of ${plural(paths.length, 'pair')} of nodes`
-  const gap = `; ${untested.length} not tested, because a node did not answer or runs an older release`
+  const gap = `; ${untested.length} not tested, because a node did not answer`
   const passing = working.length === 0 ? [] : [found(true, summary + (untested.length > 0 ? gap : ''))]
   const relayed = working.flatMap((path) =>
     path.via === undefined

@@ -40,7 +40,7 @@ async function doctor({ out, signal, ...session }: Session): Promise<number> {
     [
       ...outlook.seen.map(seenLine),
       ...advice.map((one) => `${isReached ? '✓' : '!'} ${one}`),
-      ...(connection?.warning === undefined ? [] : [`! ${safe(connection.warning)}`]),
+      ...(connection.warning === undefined ? [] : [`! ${safe(connection.warning)}`]),
       ...checks.map(({ ok, message }) => `${ok ? '✓' : '!'} ${safe(message)}`),
       ...nameProblems.map(({ message }) => `! ${safe(message)}`)
     ].join('\n')
@@ -62,7 +62,7 @@ export interface Diagnosis {
 /** Derives advice from the peers' connection attempts. */
 export function diagnose(
   { seen, ports, told: advertised }: Outlook,
-  connection?: NodeStatus['connection']
+  connection: NodeStatus['connection']
 ): Diagnosis {
   const reaching = seen.filter(({ reached }) => reached.length > 0)
   const port = ports[0] ?? 4001
@@ -73,7 +73,7 @@ export function diagnose(
       advice: [why, 'cairn peers lists the nodes; cairn join adds this node to a network']
     }
   }
-  if (connection?.type === 'relayed') {
+  if (connection.type === 'relayed') {
     return { isReached: true, advice: [`this node is ${safe(connection.message)}; it needs no open port`] }
   }
   if (reaching.length > 0) {

@@ -1,8 +1,10 @@
 /** `cairn key renew|adopt`: leases of the names and pins that a user stored through other nodes. */
+
 import type { LeaseRenewal, LeaseRenewalRequest, RenewedOwner } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { CairnError, fromRefName, isClaimGroupName, isPersonal } from '@cairn/core'
 import type { Command } from 'commander'
+import { ADOPT_SUMMARY, adoptAdvice } from '../migrations/lost-node-key.ts'
 import { EXIT } from '../output/failure.ts'
 import { plural, safe } from '../output/format.ts'
 import { keyIds } from '../session/keys.ts'
@@ -24,7 +26,7 @@ export function addLeases(key: Command, program: Program): void {
   key
     .command('adopt')
     .argument('<NODE_ID>')
-    .summary('copy the names and pins of a node that was lost under version 0.1.0')
+    .summary(ADOPT_SUMMARY)
     .description(
       'Such a node left no key in its public network, so nobody can update or remove its names. This ' +
         'copies their current state to this node, without moving any data. The originals stay listed, and ' +
@@ -132,7 +134,7 @@ function warnOfOrphans({ out }: Session, { orphans }: LeaseRenewal): void {
     out.warn(
       `not renewed: ${amountOf(owner)} of ${owner.id}, whose key is not here\n` +
         '  If that is your signing key: cairn key new NAME\n' +
-        `  If it is your node, lost under version 0.1.0: cairn key adopt ${owner.id}`
+        `  ${adoptAdvice(owner.id)}`
     )
   }
 }

@@ -28,8 +28,8 @@ async function showEgress({ out, signal, ...session }: Session, command: Command
     out.warn('upload-rate in cairn.toml replaces this limit at the next start')
   const usage = await client.lending({ signal })
   const { diskBytes, capacity, bytesPerSecond } = usage
-  const sent = (bytes: number | undefined, limit: number | undefined, period: string) =>
-    bytes === undefined ? [] : `${size(bytes)}${limit === undefined ? '' : ` of ${size(limit)}`} ${period}`
+  const sent = (bytes: number, limit: number | undefined, period: string) =>
+    `${size(bytes)}${limit === undefined ? '' : ` of ${size(limit)}`} ${period}`
   const periods = [
     sent(usage.sentInHour, usage.hourBytes, 'this hour'),
     sent(usage.sentInDay, usage.dayBytes, 'in 24 hours'),
@@ -38,7 +38,7 @@ async function showEgress({ out, signal, ...session }: Session, command: Command
   out.report(usage, () =>
     [
       `disk   ${size(diskBytes)} of ${size(capacity)}`,
-      `upload ${periods.flat().join(', ')}`,
+      `upload ${periods.join(', ')}`,
       ...(bytesPerSecond === undefined ? [] : [`rate   at most ${size(bytesPerSecond)}/s`])
     ].join('\n')
   )

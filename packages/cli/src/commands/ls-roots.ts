@@ -145,7 +145,7 @@ async function bucketSizes(
           (await client.bucket(ref.name).usage({ signal: AbortSignal.any([signal, timeout]) })).bytes
         )
       } catch (error) {
-        // The list must work without a quorum, without the bucket's key, and with an older node.
+        // The list must work without a quorum, and without the bucket's key.
         if (signal.aborted || !(timeout.aborted || CairnError.is(error))) throw error
         if (timeout.aborted) return
       }

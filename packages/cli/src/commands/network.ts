@@ -55,7 +55,7 @@ async function show(session: Session): Promise<void> {
     const lines = [first, ...(network.rules === undefined ? [] : showRules(network.rules))]
     if (typeof network.minCopies === 'number' && 2 * network.minCopies <= network.replicas)
       lines.push(`${minCopiesText(network.minCopies)}; for a majority: cairn network set min-copies majority`)
-    if (network.compression === false)
+    if (!network.compression)
       lines.push('compression is off; to save space: cairn network set compression on')
     return lines.join('\n  ')
   })

@@ -62,7 +62,7 @@ async function addOne(session: Session, what: string, command: Command): Promise
     const message = `no pin was created: this changed ${safe(pin.name ?? '')}, which Cairn removes later`
     const hint = `to retain its content, run: cairn pin add ${pin.root} --title TITLE`
     const isFactorChange = replicas !== undefined && lifetime === undefined
-    // Otherwise the node runs release 0.5.0, or cannot decrypt the title.
+    // Otherwise the node cannot decrypt the title.
     if (!isFactorChange) throw new CairnError('BAD_REQUEST', message, { hint })
     session.out.warn(`${message}\n  ${hint}`)
   }

@@ -201,8 +201,8 @@ export async function recoverRef(
     if (hasLosses(checked)) damage = checked
     fallback = await fallBack({ client, signal }, name, checked, { ...options, gone })
   } catch (error) {
-    // A restricted token may recover its name, and a node of version 0.2.0 lacks the route.
-    if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'NOT_FOUND')) throw error
+    // A restricted token may recover its name, but not salvage it.
+    if (!CairnError.is(error, 'FORBIDDEN')) throw error
     out.warn(`not checked for lost blocks: ${safe(error.message)}`)
   } finally {
     const losses = fallback ? lostTopText(name, fallback) : damage && damageText(name, damage, options)

@@ -111,8 +111,8 @@ async function trashOf(client: Client, ref: RefState, signal: AbortSignal): Prom
   try {
     return (await client.trash.list({ signal })).filter(({ name }) => name === (ref.hiddenAs ?? ref.name))
   } catch (error) {
-    // A node before 0.3.0 has no trash, and a token for one name cannot list it.
-    if (CairnError.is(error, 'WRONG_VERSION') || CairnError.is(error, 'FORBIDDEN')) return []
+    // A token for one name cannot list the trash.
+    if (CairnError.is(error, 'FORBIDDEN')) return []
     throw error
   }
 }

@@ -66,9 +66,6 @@ function retainedText(pin: Pin): string {
   ].join('\n')
 }
 
-function unretainedText({ sequence, root }: Ref): string {
-  return (
-    `the fork at sequence ${sequence} is not retained: its top block is lost, or the node runs a release ` +
-    `before 0.5.0. In the latter case, run now: cairn pin add ${root}`
-  )
+function unretainedText({ sequence }: Ref): string {
+  return `the fork at sequence ${sequence} is not retained, because its top block is lost`
 }

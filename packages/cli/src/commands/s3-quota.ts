@@ -40,19 +40,13 @@ async function quota(session: Session, name: string, command: Command): Promise<
   const { out, signal } = session
   const flags = command.opts<{ size?: Limit; objects?: Limit }>()
   const bucket = (await session.client()).bucket(name)
-  let usage = await bucket.usage({ signal })
   if (flags.size !== undefined || flags.objects !== undefined) {
-    const next = (flag: Limit | undefined, now: number | undefined) =>
-      flag === 'none' ? undefined : (flag ?? now)
+    const numberOf = (flag: Limit | undefined) => (flag === 'none' ? undefined : flag)
     const only = flags.size === undefined ? 'objects' : flags.objects === undefined ? 'bytes' : undefined
-    // A node of 0.3.0 ignores `only`, so the other limit is sent as it was read.
-    const { bytes, objects } = usage.quota
-    await bucket.setQuota(
-      omitUndefined({ bytes: next(flags.size, bytes), objects: next(flags.objects, objects) }),
-      { signal, only }
-    )
-    usage = await bucket.usage({ signal })
+    const limits = omitUndefined({ bytes: numberOf(flags.size), objects: numberOf(flags.objects) })
+    await bucket.setQuota(limits, { signal, only })
   }
+  const usage = await bucket.usage({ signal })
   const total = quotaUsage(usage)
   const row = (what: string, objects: number | undefined, bytes: number | undefined) => [
     what,

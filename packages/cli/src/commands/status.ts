@@ -181,7 +181,7 @@ function networkText(out: Output, seen: NodeStatus, findings: Findings): string 
     `  here     ${safe(seen.name)}, ${plural(usage.blocks, 'block')}, ${used}`,
     ...connectionLines(seen),
     ...clockLines(seen),
-    ...diskLines(seen.disks ?? []),
+    ...diskLines(seen.disks),
     `  scrub    ${scrubText(seen.scrub, Date.now())}`,
     `  walk     ${walkText(seen, Date.now())}`,
     ...(seen.collectionPause === undefined ? [] : [`  gc       paused: ${safe(seen.collectionPause)}`]),
@@ -209,7 +209,7 @@ function clockLines({ clockProblem }: NodeStatus): string[] {
 
 /** Nothing is shown while the node is alone or not yet checked. */
 function connectionLines({ connection }: NodeStatus): string[] {
-  if (connection === undefined || connection.type === 'unknown') return []
+  if (connection.type === 'unknown') return []
   const { message, warning } = connection
   return [`  link     ${safe(message)}`, ...(warning === undefined ? [] : [`  ! ${safe(warning)}`])]
 }

@@ -33,7 +33,11 @@ export async function stopNode({ home, out, trust }: Session, targets: readonly 
   // --node may name another node
   const running = (local?.localUrl ?? local?.url) === targets[0]?.url ? local : undefined
   const client = await clientOf(targets, { trust: await trust() })
-  const { name } = await client.node()
+  const { name } = await client.node().catch((error: unknown) => {
+    // Stopping a node that is too old for this client is the first step of its upgrade.
+    if (!CairnError.is(error, 'WRONG_VERSION')) throw error
+    return { name: 'the node' }
+  })
   await client.stop()
   const isGone = () => running === undefined || untilGone(running.pid, STOP_WAIT_MS)
   if (!(await during(out.live, `stopping ${safe(name)}`, async () => isGone()))) {

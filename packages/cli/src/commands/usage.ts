@@ -80,7 +80,7 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
       `SIZE adds up to ${size(bytes)}, OWN to ${size(own)}`
   )
   const total = `total: ${plural(blocks, 'block')}, ${size(bytes)}, counting shared blocks once`
-  const waiting = garbage?.blocks
+  const waiting = garbage.blocks
     ? [`awaiting collection on this node: ${size(garbage.bytes)}; to free it: cairn gc --now`]
     : []
   const summary = [...owners, ...trashLine(names), ...waiting, total, ...savings(report)]
@@ -88,7 +88,6 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
 }
 
 function savings({ bytes, logicalBytes, stored, people }: UsageReport): string[] {
-  if (logicalBytes === undefined || stored === undefined) return []
   const saved = size(logicalBytes - bytes)
   const logical = `logical: ${size(logicalBytes)} in all versions; deduplication saves ${saved}`
   // Among friends, `stored` is what one node holds for everybody, and the persons' lines count the copies.

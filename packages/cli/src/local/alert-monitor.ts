@@ -75,7 +75,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
       })
       const status = await node.status()
       // The free space of the data directory limits the blocks only if they are all stored there.
-      const isAtHome = (status.disks ?? []).every(({ path, state }) => path === home || state === 'drained')
+      const isAtHome = status.disks.every(({ path, state }) => path === home || state === 'drained')
       const seen = {
         status,
         peers: node.peers(),

@@ -20,8 +20,8 @@ const DISK_FULL_SHARE = 0.85
 const OVERDUE_DELAY_MS = 10 * 60_000
 
 export interface NodeSnapshot {
-  status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems'> &
-    Partial<Pick<NodeStatus, 'byCopies' | 'disks' | 'quota'>> & {
+  status: Pick<NodeStatus, 'verdict' | 'reason' | 'nameProblems' | 'disks'> &
+    Partial<Pick<NodeStatus, 'byCopies' | 'quota'>> & {
       usage: Omit<NodeStatus['usage'], 'bytes' | 'blocks'>
     }
   peers: readonly Pick<PeerInfo, 'id' | 'name' | 'state' | 'self' | 'asleep' | 'maxOfflineMs'>[]
@@ -98,7 +98,7 @@ function conditionsIn(
   const { diskBytes, capacity, full, readOnly } = usage
   const share = known.disk === undefined ? FULL_SHARE : DISK_FULL_SHARE
   if (readOnly) found.push({ subject: 'disk fails', delayMs: 0, text: 'the disk no longer accepts writes' })
-  const disks = (status.disks ?? []).filter(({ state }) => state !== 'drained')
+  const disks = status.disks.filter(({ state }) => state !== 'drained')
   for (const { path, state, problem } of disks) {
     // The rules for the whole node cover a single disk that is full or read-only.
     const isOwn = disks.length > 1 || state === 'missing' || state === 'failed'

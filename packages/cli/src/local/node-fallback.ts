@@ -12,7 +12,7 @@ import { cacheFolder } from './caches.ts'
 export const VERSIONS = ['26.15.1', '24.21.0']
 /** The architectures whose package is `node-linux-ARCH`. Anyone could register that name for another one. */
 const ARCHITECTURES = ['x64', 'arm64']
-/** Files that mark a complete download: Cairn's own, and the last one that npm wrote here for 0.5.0. */
+/** Files that mark a complete download: Cairn's own, or npm's last in a folder that npm filled itself. */
 const COMPLETION_MARKERS = ['complete', 'node_modules/.package-lock.json'] as const
 /** Timeout of the registry check, ms. npm by itself retries for minutes. */
 const PING_MS = 8_000

@@ -2,9 +2,11 @@
  * Provisioning of the S3 key and buckets that the environment requests. It only adds what is missing, so any
  * number of nodes may run it at every start. It never adds a key that was revoked.
  */
+
 import { CairnError, isOnline, offersSpace } from '@cairn/core'
 import { createReadiness, createWithDefaults, type KeyRing, keyRingOf, type Readiness } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
+import { isSameSecret } from '../migrations/s3-secret.ts'
 import { ACCESS_KEY, BUCKETS, type S3Variables, SECRET_KEY } from '../session/s3-variables.ts'
 
 const REPLACE_KEY = 'choose a new access key, and then revoke the old one with cairn s3 keys rm KEY'
@@ -51,11 +53,6 @@ export function createProvisioning(
       for (const name of buckets) await createBucket(name, { encrypt })
     }
   }
-}
-
-/** Version 0.4.0 stored the spaces of a secret's file, and such a node must still start. */
-function isSameSecret(stored: { secret: string }, { secret }: { secret: string }): boolean {
-  return stored.secret === secret || stored.secret.trim() === secret
 }
 
 async function addKey(

@@ -25,7 +25,10 @@ function seen(
 ): NodeSnapshot {
   const usage = { diskBytes, capacity: 100, full: false, readOnly: false }
   const cellar = { id: 'cellar' as PeerId, name: 'cellar', state, self: false }
-  return { status: { verdict: 'healthy', reason: 'all is there', usage, ...changes }, peers: [cellar] }
+  return {
+    status: { verdict: 'healthy', reason: 'all is there', usage, disks: [], ...changes },
+    peers: [cellar]
+  }
 }
 
 const notices = suite('notices')
@@ -83,7 +86,7 @@ notices('an alert is delivered by URL, command and mail, and its text is never i
     const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/hook`
     const over = new AbortController()
     const warned: string[] = []
-    const status = { verdict: 'lost', reason: HOSTILE, usage: seen().status.usage }
+    const status = { verdict: 'lost', reason: HOSTILE, usage: seen().status.usage, disks: [] }
     const node = {
       name: 'pc',
       status: async () => status,

@@ -56,10 +56,10 @@ export function cairn(
 }
 
 /** Provides a temporary directory and always removes it. */
-export async function inTempFolder(use: (path: string) => Promise<void>): Promise<void> {
+export async function inTempFolder<T>(use: (path: string) => Promise<T>): Promise<T> {
   const path = await mkdtemp(join(tmpdir(), 'cairn-cli-'))
   try {
-    await use(path)
+    return await use(path)
   } finally {
     await rm(path, { recursive: true, force: true })
   }

@@ -3,7 +3,7 @@
  * another node would be no faster. If the node's line is slow, the node sends heartbeats while it waits.
  */
 
-/** Timeout multiplier for the last remaining node. One of release 0.3.0 is silent while it searches. */
+/** Timeout multiplier for the last remaining node. Giving up on it fails the read. */
 const LAST_NODE_FACTOR = 6
 /** A response has stalled after this multiple of the recent gaps. TCP shares a full line unevenly. */
 const GAP_FACTOR = 8

@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { removedIfExpired } from './read-before-update.ts'
-import type { InliningRefs, RefOptions, RefSetOptions, Refs } from './ref-types.ts'
+import type { RefOptions, RefSetOptions, Refs, UploadRefs } from './ref-types.ts'
 import { readsFrom } from './refs.ts'
 
 export interface Named {
@@ -44,8 +44,8 @@ async function withLabel<T extends Named>(secret: Uint8Array, named: T): Promise
 }
 
 /** Wraps the refs API so that it also finds encrypted names. */
-export function withHiddenNames(all: InliningRefs, secrets: readonly Uint8Array[]): InliningRefs {
-  const { createInline: _, creator, ...refs } = all
+export function withHiddenNames(all: UploadRefs, secrets: readonly Uint8Array[]): UploadRefs {
+  const { creator, ...refs } = all
   const [first] = secrets
   if (first === undefined) return all
   const decryptName = nameDecryptor(secrets)

@@ -38,10 +38,7 @@ export function skippingUnreadable(getBlock: GetBlock): GetBlock {
     })
 }
 
-/**
- * The ids of the intact blocks below the roots, without the nodes of files that are not intact.
- * @throws CairnError NOT_FOUND from a node of release 0.5.0
- */
+/** The ids of the intact blocks below the roots, without the nodes of files that are not intact. */
 export async function intactBlocks(
   nodes: Nodes,
   getBlock: GetBlock,

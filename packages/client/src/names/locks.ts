@@ -1,6 +1,6 @@
 /** Client API for locked backup states, which exist only in a network of friends. */
 import { parseCid } from '@cairn/blocks'
-import { CairnError, type PeerId } from '@cairn/core'
+import type { PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Nodes } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'
@@ -41,10 +41,7 @@ export function createStateLocks(nodes: Nodes, secrets: readonly Uint8Array[]): 
   }
   return {
     async list({ signal } = {}) {
-      const reply = await nodes.anyJson({ path: '/v1/locks', signal }).catch((error: unknown) => {
-        if (!CairnError.is(error, 'NOT_FOUND')) throw error
-        return { locks: [] } // a node before 0.6.0 has no such route
-      })
+      const reply = await nodes.anyJson({ path: '/v1/locks', signal })
       return await Promise.all((reply as { locks: StateLock[] }).locks.map(opened))
     },
     async lift(node, { signal } = {}) {

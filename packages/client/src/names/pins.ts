@@ -8,7 +8,6 @@ import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { toPin, toPins } from '../nodes/json.ts'
 import { type List, listOf } from '../nodes/list.ts'
-import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { Pin } from '../nodes/types.ts'
 import type { RefOptions } from './ref-types.ts'
@@ -74,7 +73,7 @@ export function createPins(
       const encryptedLabel = isHidden ? await labels.encrypt(root, name) : undefined
       const request = encryptedLabel === undefined ? options : { ...options, name: encryptedLabel }
       const reply = await nodes.anyJson(jsonPost(path, request, signal))
-      return labels.opened(await withOwner(nodes, toPin(reply), { signal }))
+      return labels.opened(toPin(reply))
     },
     rm: async (cid, { name, all = false } = {}) => {
       const root = parseCid(cid)
@@ -110,10 +109,7 @@ async function* listPins(nodes: Nodes, { owner, signal }: RefOptions): AsyncGene
       failures.push(error)
       return { pins: [] }
     })
-    let pins = toPins(reply)
-    if (pins.some((pin) => pin.owner === undefined))
-      pins = await (await import('../nodes/old-pins.ts')).withPinOwners(nodes, pins, { node, owner, signal })
-    for (const pin of pins) {
+    for (const pin of toPins(reply)) {
       const key = `${pin.root} ${pin.upload} ${pin.name ?? ''}`
       if (seen.has(key)) continue
       seen.add(key)

@@ -33,7 +33,7 @@ export function withPutOf(
   return putMs === undefined ? metadata : { ...metadata, [KEY]: [cid, size, putMs, writer].join(' ').trim() }
 }
 
-/** The node or key that put the current root. Undefined after `refs.set`, and for puts by version 0.1.0. */
+/** The node or key that put the current root. Undefined after `refs.set`, and if the put recorded none. */
 export function writerOf({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): string | undefined {
   const [cid, , , writer] = (metadata[KEY] ?? '').split(' ')
   return cid === `${root}` ? writer : undefined

@@ -22,8 +22,9 @@ import {
   toRefName
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import { toNodeInfo } from '../nodes/json.ts'
 import { askAny, type NodeAt, type Nodes } from '../nodes/nodes.ts'
-import type { NodeInfo, Signalled } from '../nodes/types.ts'
+import type { Signalled } from '../nodes/types.ts'
 import { type NetworkName, type RefKey, type RefRank, verifies } from './keys.ts'
 import type { Ref, RefReceiptInfo, RefState } from './ref-types.ts'
 
@@ -47,8 +48,6 @@ export interface RefContext {
   /** Network metadata from the first node that answered. */
   network: NetworkInfo | undefined
   networkRequest?: { signal: AbortSignal | undefined; reply: Promise<unknown> } | undefined
-  /** Nodes that cannot create a name with inlined content. */
-  olderNodes: Set<NodeAt>
 }
 
 export interface NetworkInfo {
@@ -66,7 +65,7 @@ export async function firstId(context: RefContext, signal: AbortSignal | undefin
   context.firstId ??= context.nodes
     .json(context.nodes.all[0] as NodeAt, { path: '/v1/node', signal })
     .then((json) => {
-      const { id, network } = json as NodeInfo
+      const { id, network } = toNodeInfo(json)
       context.siblings = network.siblings
       return id
     })
@@ -94,7 +93,7 @@ export async function networkInfo(
       : { signal, reply: context.nodes.anyJson({ path: '/v1/node', signal }) }
   context.networkRequest = request
   try {
-    context.network = ((await request.reply) as { network: NetworkInfo }).network
+    context.network = toNodeInfo(await request.reply).network
     return context.network
   } finally {
     context.networkRequest = undefined

@@ -1,11 +1,9 @@
 /** Ref updates that a node signs: the first node with its own key, or any node with the network's. */
-import { CairnError, omitUndefined, type PeerId, toHex } from '@cairn/core'
+import { CairnError, type PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { toOutcome } from '../nodes/json.ts'
 import { askAny, type Call, jsonPost, type NodeAt } from '../nodes/nodes.ts'
-import type { Outcome } from '../nodes/types.ts'
 import { type Json, type RefContext, read, recordSeen, toReceipts, toRef } from './ref-read.ts'
-import type { InlineTree, Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
+import type { Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
 /** Updates a ref of the first node's key. Only that node can sign it. */
 export async function setByNode(
@@ -14,37 +12,6 @@ export async function setByNode(
 ): Promise<RefWithReceipts> {
   const call = callOf('self', { name, root, options })
   return await onSet(context, name, await context.nodes.json(context.nodes.all[0] as NodeAt, call))
-}
-
-/**
- * Creates a name of the network with its content inlined, in one request. An older node, or one that has the
- * name, refuses before storing anything. After a lost answer the name may exist, and setting it again does no
- * harm.
- */
-export async function createInline(
-  context: RefContext,
-  owner: PeerId,
-  { name, options, tree }: Omit<RefUpdateRequest, 'root'> & { tree: InlineTree }
-): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
-  const [node] = context.nodes.ranked()
-  // The first node's own names take precedence over the network's, and only that node knows them.
-  if (node === undefined || node !== context.nodes.all[0] || context.olderNodes.has(node)) return undefined
-  if (context.seen.has(`${owner} ${name}`)) return undefined // the name already exists
-  const call = callOf(owner, { name, root: tree.root, options })
-  const body = {
-    ...JSON.parse(String(call.body)),
-    car: toHex(tree.car),
-    ...omitUndefined({ ack: tree.ack })
-  }
-  try {
-    const json = await context.nodes.json(node, { ...call, body: JSON.stringify(body), repeatable: true })
-    return { ref: await onSet(context, name, json), stored: toOutcome((json as Json).stored) }
-  } catch (error) {
-    options.signal?.throwIfAborted()
-    if (!CairnError.is(error)) throw error
-    if (error.code === 'BAD_REQUEST') context.olderNodes.add(node)
-    return undefined
-  }
 }
 
 /** Updates a ref of the shared key. Any node can sign it. */

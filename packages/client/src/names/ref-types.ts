@@ -2,7 +2,7 @@
 import type { PeerId, RefTerms, RefUpdateOptions } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { List } from '../nodes/list.ts'
-import type { Ack, Outcome, Pin } from '../nodes/types.ts'
+import type { Pin } from '../nodes/types.ts'
 
 export interface RefReceiptInfo {
   peer: PeerId
@@ -81,37 +81,20 @@ export interface RefSetOptions extends RefUpdateOptions {
   signal?: AbortSignal | undefined
 }
 
-/** A small tree inlined in the request that creates its name. */
-export interface InlineTree {
-  root: CID
-  /** A CAR of all its blocks, and of the trees that the metadata refers to. */
-  car: Uint8Array
-  ack?: Ack | undefined
-}
-
 /** A name of the network's key, as its record stores it. */
 export interface SharedName {
   readonly owner: PeerId
   readonly name: string
 }
 
-/** The refs API, plus creation of a name with inlined content. */
-export interface InliningRefs extends Refs {
+/** The refs API, plus the lookups of owners that an upload needs. */
+export interface UploadRefs extends Refs {
   /** The ref that `set` would update. Undefined unless it belongs to the network. */
   sharedName(name: string, options: Pick<RefSetOptions, 'hide' | 'signal'>): Promise<SharedName | undefined>
   /** The key of a private network, unless the client has its own. */
   sharedOwner?(signal: AbortSignal | undefined): Promise<PeerId | undefined>
   /** The owner of a new name. */
   creator?(signal: AbortSignal | undefined): Promise<PeerId>
-  /**
-   * Creates a name and stores its inlined tree in one request. Undefined after any failure; the ordinary path
-   * then reports the cause.
-   */
-  createInline?(
-    name: string,
-    tree: InlineTree,
-    options: RefSetOptions
-  ): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined>
 }
 
 /** The root, path and owner that `name/path` resolves to. */

@@ -29,10 +29,9 @@ import {
   type UpdateOutcome
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
-import { toPeers } from '../nodes/json.ts'
+import { toNodeInfo, toPeers } from '../nodes/json.ts'
 import { allFailed, jsonPost, type NodeAt, shouldFailOver } from '../nodes/nodes.ts'
 import { votersAmong } from '../nodes/placement.ts'
-import type { NodeInfo } from '../nodes/types.ts'
 import { wait } from '../nodes/wait.ts'
 import type { NetworkName, RefKey } from './keys.ts'
 import {
@@ -278,7 +277,7 @@ async function checkDraft(
     })
   }
   if (body.predecessors.length > 0 || want.replicas !== undefined) return
-  const replicas = await queryOthers('/v1/node', (json) => (json as NodeInfo).network.replicas)
+  const replicas = await queryOthers('/v1/node', (json) => toNodeInfo(json).network.replicas)
   if (replicas !== undefined && body.replicas !== replicas)
     throw refused('a replication factor other than that of the network')
 }

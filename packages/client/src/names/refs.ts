@@ -11,16 +11,8 @@ import { wait } from '../nodes/wait.ts'
 import type { RefKey } from './keys.ts'
 import { ownersByName, ownerToSet, readByName, readOf, trustedOwners } from './owners.ts'
 import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
-import { createInline, setByNetwork, setByNode } from './ref-set.ts'
-import type {
-  InliningRefs,
-  Ref,
-  RefListOptions,
-  RefSetOptions,
-  RefState,
-  Refs,
-  Resolved
-} from './ref-types.ts'
+import { setByNetwork, setByNode } from './ref-set.ts'
+import type { Ref, RefListOptions, RefSetOptions, RefState, Refs, Resolved, UploadRefs } from './ref-types.ts'
 
 export type * from './ref-types.ts'
 
@@ -31,9 +23,8 @@ const NAME_SEGMENTS_MAX = 8
 /** Matches text that looks like a CID, valid or not. */
 const CID_LIKE = /^(b[a-z2-7]{30,}|Qm\w{30,}|z\w{40,}|f01[0-9a-f]{30,})$/
 
-export function createRefs(nodes: Nodes, key: RefKey | undefined): InliningRefs {
-  const none = { firstId: undefined, network: undefined }
-  const context: RefContext = { nodes, key, seen: new Map(), olderNodes: new Set(), ...none }
+export function createRefs(nodes: Nodes, key: RefKey | undefined): UploadRefs {
+  const context: RefContext = { nodes, key, seen: new Map(), firstId: undefined, network: undefined }
   const owner = async (signal?: AbortSignal): Promise<PeerId> => key?.id ?? firstId(context, signal)
   const sharedOwner = async (signal?: AbortSignal) =>
     key === undefined ? (await networkInfo(context, signal)).owner : undefined
@@ -57,10 +48,6 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): InliningRefs 
     get,
     set,
     rm: (name, options) => set(name, undefined, options),
-    async createInline(typed, tree, { hide: _, ...options }) {
-      const owner = await sharedOwner(options.signal)
-      return owner && createInline(context, owner, { name: toRefName(typed), options, tree })
-    },
     async sharedName(typed, { signal }) {
       const name = toRefName(typed)
       const owner = key === undefined ? await ownerToSet(context, name, signal) : 'self'

@@ -6,7 +6,7 @@ import { declinesRetention, replacedVersionName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pins } from './pins.ts'
 import { removedIfExpired } from './read-before-update.ts'
-import type { InliningRefs, Ref, Refs, Replaced } from './ref-types.ts'
+import type { Ref, Refs, Replaced, UploadRefs } from './ref-types.ts'
 import type { ReplacedCounts, Replacement, RetentionDependencies } from './replaced-pin.ts'
 
 /**
@@ -68,8 +68,8 @@ export async function retainReplaced(
  * Wraps the refs API so that updates pin replaced versions. The check runs after the commit, while the name
  * still retains its previous root, so it costs nothing for a new name.
  */
-export function retainingRefs(deps: RetentionDependencies & { refs: InliningRefs }): Refs {
-  const { createInline: _1, creator: _2, sharedName: _3, sharedOwner: _4, ...refs } = deps.refs
+export function retainingRefs(deps: RetentionDependencies & { refs: UploadRefs }): Refs {
+  const { creator: _1, sharedName: _2, sharedOwner: _3, ...refs } = deps.refs
   return {
     ...refs,
     async set(name, root, options = {}) {

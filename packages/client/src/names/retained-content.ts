@@ -12,7 +12,7 @@ import type { Nodes } from '../nodes/nodes.ts'
 import { createTreeCacheFeed } from '../nodes/tree-cache-feed.ts'
 import type { Pin } from '../nodes/types.ts'
 import { createYielder } from '../nodes/wait.ts'
-import { checkTrees, countByStatus, readLossToken } from './copy-count.ts'
+import { checkTrees, readLossToken } from './copy-count.ts'
 import { intactBlocks, intactFiles, skippingUnreadable } from './intact-blocks.ts'
 import { provenRoot, putFacts } from './put-metadata.ts'
 import { currentRef } from './read-before-update.ts'
@@ -146,7 +146,7 @@ async function stateOfRef(
   const { root, sequence } = current
   const records = retainedRecords(current).slice(0, 1)
   const copies = await copiesOf(nodes, current, { roots: [root, ...records], signal })
-  return copies && { sequence, records, copies, bytes: putFacts(current)?.bytes }
+  return { sequence, records, copies, bytes: putFacts(current)?.bytes }
 }
 
 /** Does not read the ref, which may have no quorum. The count therefore proves nothing to a later put. */
@@ -155,14 +155,14 @@ async function stateOfPin(
   { owner, root, digests, replicas, lifetimeMs }: Pin,
   signal: AbortSignal | undefined
 ): Promise<CountedState | undefined> {
-  if (owner === undefined || lifetimeMs > 0) return undefined
+  if (lifetimeMs > 0) return undefined
   const records = digests === undefined ? [] : [digests]
   const count = await checkTrees(
     nodes,
     { owner, name: `${root}` },
     { roots: [root, ...records], replicas, signal }
   )
-  return count && { sequence: 0, records, copies: { ...count, root, wanted: replicas, lossToken: undefined } }
+  return { sequence: 0, records, copies: { ...count, root, wanted: replicas, lossToken: undefined } }
 }
 
 /** The blocks of a state that had all its copies are not counted again while no node has lost a replica. */
@@ -170,7 +170,7 @@ async function copiesOf(
   nodes: Nodes,
   ref: Ref,
   { roots, signal }: { roots: [CID, ...CID[]]; signal: AbortSignal | undefined }
-): Promise<KeptCopies | undefined> {
+): Promise<KeptCopies> {
   const [root] = roots
   const wanted = ref.replicas
   const lossToken = await readLossToken(nodes, signal)
@@ -178,13 +178,9 @@ async function copiesOf(
   const proven = proof?.lossToken === lossToken ? proof?.root : undefined
   if (proven === `${root}`)
     return { root, replicas: wanted, wanted, isMissing: false, lossToken, base: proven }
-  const request = { roots, replicas: wanted, base: proven, signal }
-  const checked = await checkTrees(nodes, ref, request)
-  const count = checked ?? (await countByStatus(nodes, request))
-  if (count === undefined) return undefined
-  // A status shows no claims.
+  const count = await checkTrees(nodes, ref, { roots, replicas: wanted, base: proven, signal })
   const base = count.replicas >= wanted ? `${root}` : proven
-  return { ...count, root, wanted, lossToken: checked && lossToken, base }
+  return { ...count, root, wanted, lossToken, base }
 }
 
 /** The ids of the tracked blocks of a tree. Undefined if it is too large. Cached ones need no promise. */
@@ -222,9 +218,13 @@ async function entriesBelow(
   return ids
 }
 
-/** Errors that mean the ref is missing or not fully readable. The update then reuses nothing. */
+/**
+ * Errors that mean the ref is missing or not fully readable, or that the token may not count its copies. The
+ * update then reuses nothing.
+ */
 const EXPECTED: readonly CairnError['code'][] = [
   'NOT_FOUND',
+  'FORBIDDEN',
   'NO_PROVIDER',
   'BLOCK_CORRUPT',
   'DATA_LOST',

@@ -13,11 +13,11 @@ import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface AdminCalls {
-  /** Undefined if the first node's clock is plausible. @throws CairnError NOT_FOUND from a node of 0.4.0 */
+  /** Undefined if the first node's clock is plausible. */
   clockProblem(options?: Signalled): Promise<ClockProblem | undefined>
   /**
    * A time that most of the nodes' clocks have reached, ms since 1970. Undefined if the network has several
-   * nodes and only one answers. @throws CairnError NOT_FOUND from a node of 0.6.0
+   * nodes and only one answers. @throws CairnError NOT_FOUND from a node of the previous release
    */
   confirmedTime(options?: Signalled): Promise<number | undefined>
   /** The disk space and upload bandwidth that the first node provides to others, and their limits. */
@@ -26,7 +26,6 @@ export interface AdminCalls {
   setUploadRate(bytesPerSecond: number, options?: Signalled): Promise<void>
   /**
    * Turns the compression of new blocks on or off: in a private network on all nodes, else on the first.
-   * @throws WRONG_VERSION until all nodes of a private network support it
    */
   setCompression(on: boolean, options?: Signalled): Promise<void>
   /**

@@ -3,6 +3,7 @@
  */
 import { parseCid } from '@cairn/blocks'
 import { CairnError, fromHex, fromRefName } from '@cairn/core'
+import { checkNodeVersion } from '../migrations/oldest-node.ts'
 import type {
   DagStatus,
   FsckReport,
@@ -23,7 +24,7 @@ type Json = Record<string, unknown>
 function object(value: unknown): Json {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Json
   throw new CairnError('BAD_MESSAGE', 'the response is not in the format of a Cairn node', {
-    hint: 'check whether the node runs an older version than this client'
+    hint: "is this the url of a node's HTTP API?"
   })
 }
 
@@ -73,13 +74,16 @@ export function toPins(value: unknown): Pin[] {
   return list(object(value).pins).map(toPin)
 }
 
+/** @throws CairnError WRONG_VERSION if the node is too old */
 export function toNodeInfo(value: unknown): NodeInfo {
-  return object(value) as unknown as NodeInfo
+  const info = object(value) as unknown as NodeInfo
+  checkNodeVersion(info)
+  return info
 }
 
 export function toNodeStatus(value: unknown): NodeStatus {
   const json = object(value)
-  const damage = object(json.damage ?? { found: 0, healed: 0, latest: [] })
+  const damage = object(json.damage)
   const latest = list(damage.latest).map((one) => ({ ...one, cid: parseCid(String(one.cid)) }))
   return { ...json, damage: { ...damage, latest } } as unknown as NodeStatus
 }

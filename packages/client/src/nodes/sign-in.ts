@@ -11,7 +11,6 @@ export async function signInLink(
 ): Promise<string> {
   const reply = await nodes.json(node, { method: 'POST', path: '/v1/sign-ins' })
   const link = node.url + toText(reply, 'path')
-  const { wrappingKey } = reply as { wrappingKey?: string } // release 0.4.0 has none
-  if (secret === undefined || wrappingKey === undefined) return link
-  return `${link}&unlock=${await wrapSecret(secret, wrappingKey)}`
+  if (secret === undefined) return link
+  return `${link}&unlock=${await wrapSecret(secret, toText(reply, 'wrappingKey'))}`
 }

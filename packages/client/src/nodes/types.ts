@@ -54,13 +54,13 @@ export interface NodeInfo {
     id: string
     /** Anyone may join. Otherwise a node needs an invite. */
     open: boolean
-    /** Each person owns their data. Absent up to release 0.4.0, where `rules` implies it. */
+    /** Each person owns their data. Absent in other networks. */
     personal?: boolean
     replicas: number
-    /** Whether the node compresses new blocks. Absent up to release 0.2.0. */
-    compression?: boolean
-    /** The copies without which S3 and the file server refuse a write. Absent up to release 0.4.0. */
-    minCopies?: number | 'majority'
+    /** Whether the node compresses new blocks. */
+    compression: boolean
+    /** The copies without which S3 and the file server refuse a write. */
+    minCopies: number | 'majority'
     owner?: PeerId
     /** The admission rules of a public network. Absent in other networks. */
     rules?: SeatRules

@@ -47,7 +47,7 @@ export function isolationFinding(network: SummaryInput, areBackupsFailing: boole
   return { tone: isOnlyHere ? 'warn' : 'unknown', title, text, action }
 }
 
-export function diskFindings({ status: { disks = [], usage } }: Network): Summary[] {
+export function diskFindings({ status: { disks, usage } }: Network): Summary[] {
   const isBroken = disks.some(({ state }) => ['missing', 'failed', 'read-only'].includes(state))
   if (!isBroken && !usage.readOnly) return []
   const text = 'A disk of this machine is missing, or accepts no writes.'

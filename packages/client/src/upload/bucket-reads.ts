@@ -45,8 +45,8 @@ export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
     const search = new URLSearchParams(Object.entries(query).map(([key, value]) => [key, `${value}`]))
     const path = `/v1/buckets/${encodeURIComponent(toRefName(name))}/objects?${search}`
     const page = (await nodes.anyJson({ path, signal }).catch((error: unknown) => {
-      // A node of 0.3.0 lacks the route, and a token without the scope `read` may only get the kind.
-      if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'FORBIDDEN')) throw error
+      // A token without the scope `read` may only get the kind.
+      if (!CairnError.is(error, 'FORBIDDEN')) throw error
     })) as (Page & { kind: Kind; defaultEncryption?: string }) | undefined
     isEncrypted = page?.kind === 'encrypted'
     return page

@@ -3,11 +3,11 @@ import { bucketOver, type GetBlock, readNode, recordCids, type StoredObject } fr
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
-import type { InliningRefs } from '../names/refs.ts'
+import type { UploadRefs } from '../names/refs.ts'
 import type { Signalled } from '../nodes/types.ts'
 
 export interface TreeDeps {
-  refs: InliningRefs
+  refs: UploadRefs
   reader: Pick<DecryptingReader, 'fetchBlock'>
 }
 

@@ -10,7 +10,7 @@ import { getFile } from '../download/get.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
-import type { InliningRefs } from '../names/refs.ts'
+import type { UploadRefs } from '../names/refs.ts'
 import { listOf } from '../nodes/list.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
@@ -26,7 +26,7 @@ import type { UploadDependencies } from './upload.ts'
 export interface BucketDependencies extends UploadDependencies {
   nodes: Nodes
   fetchBlock: FetchBlock
-  refs: InliningRefs
+  refs: UploadRefs
   encryption: Encryption
   reader: Pick<DecryptingReader, 'fetchBlock' | 'plaintextCid'>
 }

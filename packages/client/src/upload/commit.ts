@@ -1,7 +1,6 @@
 /** The end of an upload whose blocks are stored: a pin, a name or a bucket takes over its root. */
 import { CairnError } from '@cairn/core'
 import { toPin } from '../nodes/json.ts'
-import { withOwner } from '../nodes/missing-owners.ts'
 import type { Pin } from '../nodes/types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
 import type { TargetOptions } from './claim-target.ts'
@@ -86,7 +85,7 @@ async function finish(
     upload.nodesUsed.add(node)
     await reclaimOn(upload, node)
     const reply = await upload.nodes.json(node, { path, type: 'application/json', body, signal, ...POST })
-    return await withOwner(upload.nodes, toPin(reply), { node, signal })
+    return toPin(reply)
   })
   if (claimsAnew) await endClaims(upload)
   return pin

@@ -254,7 +254,7 @@ async function prepare(
  * tell answers "outcome unknown" instead of REF_STALE, so that the changes are not applied again.
  */
 async function install(
-  { nodes, latest }: EncryptedBucketDeps,
+  { nodes }: EncryptedBucketDeps,
   name: string,
   from: BucketVersion | undefined,
   { root, blocks, files = [], step }: Tree
@@ -265,21 +265,13 @@ async function install(
     ...(from?.root === undefined ? {} : { before: `${from.root}` }),
     root: `${root}`,
     nodes: blocks.map(({ bytes }) => base64url.baseEncode(bytes)),
-    files: files.map(String)
+    files: files.map(String),
+    step,
+    base: { epoch, sequence }
   }
   const path = `/v1/buckets/${encodeURIComponent(name)}/root`
   let sends = 0
-  await askAny(nodes, async (node) => {
-    const post = (json: object) => nodes.json(node, jsonPost(path, json))
-    await post({ ...body, step, base: { epoch, sequence }, resent: sends++ > 0 }).catch(
-      async (error: unknown) => {
-        // Older nodes refuse fields that they do not know, or a base for a name that has never existed.
-        const isBaseRefused = from === undefined && CairnError.is(error, 'REF_STALE') && !(await latest())
-        if (!isBaseRefused && !CairnError.is(error, 'BAD_REQUEST')) throw error
-        return await post(body)
-      }
-    )
-  })
+  await askAny(nodes, (node) => nodes.json(node, jsonPost(path, { ...body, resent: sends++ > 0 })))
 }
 
 function notEncrypted(name: string): CairnError {

@@ -52,14 +52,8 @@ export async function link(
   const { reader } = deps
   const hasKey = (await reader.plaintextCid(located, signal)) !== undefined
   const choice = await serverFor(deps, hasKey, options).catch((error: unknown) => {
-    // A token that may only read, or a node of release 0.4.0.
-    const cannotPin = (['UNAUTHORIZED', 'FORBIDDEN', 'NOT_FOUND'] as const).some((code) =>
-      CairnError.is(error, code)
-    )
-    if (hasKey && CairnError.is(error, 'NOT_FOUND')) {
-      const hint = 'upgrade it, or name a file server with --at URL'
-      throw new CairnError('BAD_REQUEST', 'this node is too old to choose a link server', { hint })
-    }
+    // A token that may only read.
+    const cannotPin = CairnError.is(error, 'UNAUTHORIZED') || CairnError.is(error, 'FORBIDDEN')
     if (hasKey || !cannotPin) throw error
   })
   if (choice === undefined) return await signedLink(deps, located, options)

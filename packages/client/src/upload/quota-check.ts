@@ -29,8 +29,7 @@ export async function checkQuota(nodes: Nodes, { tree, blocksOf, replicas, signa
   const ask = async (blocks: readonly { cid: string; size: number }[], earlierBytes = 0) =>
     (await nodes.anyJson(jsonPost('/v1/quota', { blocks, replicas, earlierBytes }, signal))) as QuotaCheck
   const terms = await ask([]).catch((error: unknown) => {
-    // A node of 0.3.0 lacks the route.
-    if (CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'FORBIDDEN')) return undefined
+    if (CairnError.is(error, 'FORBIDDEN')) return undefined // the put itself reports the token's rights
     throw error
   })
   if (terms?.freeBytes === undefined) return

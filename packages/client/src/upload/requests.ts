@@ -25,14 +25,8 @@ type CarRequest = Required<Pick<Call, 'type' | 'body'>> & { query: string }
 
 /** Sends blocks, compressed if the node has offered to store them so. */
 export async function sendBlocks(upload: Upload, node: NodeAt, selection: Selection): Promise<Outcome> {
-  if (node.compression !== undefined && node.acceptsCompressed === true) {
-    try {
-      return await sendCar(upload, node, await compressedCar(upload, node.compression, selection))
-    } catch (error) {
-      // Behind a load balancer, or after a downgrade, a node before 0.5.0 may answer at the same URL.
-      if (!CairnError.is(error, 'BAD_REQUEST')) throw error
-    }
-  }
+  if (node.compression !== undefined && node.acceptsCompressed === true)
+    return await sendCar(upload, node, await compressedCar(upload, node.compression, selection))
   const body = carBody(selection.batch, selection.only)
   return await sendCar(upload, node, { type: 'application/vnd.ipld.car', body, query: upload.query })
 }
@@ -84,7 +78,7 @@ function readOutcome(upload: Upload, node: NodeAt, reply: unknown): Outcome {
   return outcome
 }
 
-/** Has the node claim the blocks for a name. A node of 0.2.0 lacks the route, and claims as before. */
+/** Has the node claim the blocks for a name. Otherwise the upload has claims of its own. */
 export async function claimForName(upload: Upload, node: NodeAt): Promise<void> {
   const target = await upload.target()
   if (target === undefined) return
@@ -97,7 +91,8 @@ export async function claimForName(upload: Upload, node: NodeAt): Promise<void> 
     signal: upload.signal
   } as const
   const reply = await upload.nodes.json(node, { ...request, ...POST }).catch((error: unknown) => {
-    if (!CairnError.is(error) || !['NOT_FOUND', 'BAD_REQUEST', 'FORBIDDEN'].includes(error.code)) throw error
+    // The commit reports a name that the token may not update, or that is invalid.
+    if (!CairnError.is(error, 'FORBIDDEN') && !CairnError.is(error, 'BAD_REQUEST')) throw error
   })
   upload.isDirect = (reply as { direct: boolean } | undefined)?.direct === true
 }

@@ -19,7 +19,6 @@ export { readLossToken } from '../names/copy-count.ts'
 export { commitRoot } from './commit.ts'
 export { secretOfName } from './name-secret.ts'
 export { checkQuota } from './quota-check.ts'
-export { pointNew } from './set-name.ts'
 
 /** Batches in flight, besides the one being filled: about 50 MiB with their buffers. */
 const BATCHES_MAX = 3
@@ -40,15 +39,13 @@ interface Sending {
   /** The source's first result, which has been requested already. */
   first: ReturnType<UploadBlocks['next']>
   failed: AbortController
-  /** Called if a put has only one batch. Returns true if it has stored the batch itself. */
-  createInline(batch: Batch, root: UploadRoot): Promise<boolean>
 }
 
 /** Fills and sends batches as fast as they are confirmed. The first error aborts the rest. */
 export async function sendAll(
   upload: Upload,
   blocks: UploadBlocks,
-  { first, failed, createInline }: Sending
+  { first, failed }: Sending
 ): Promise<UploadRoot> {
   const buffers = createBuffers()
   const window = windows.get(upload.nodes) ?? createUploadWindow()
@@ -56,7 +53,6 @@ export async function sendAll(
   const ownerOf = (block: UploadBlock): Upload => (block.beside && upload.auxiliary) || upload
   const feed = createTreeCacheFeed(upload.nodes, upload.signal)
   let root: UploadRoot | undefined
-  let opened = 0
   await pipe(
     async function* () {
       let next = await first
@@ -70,18 +66,13 @@ export async function sendAll(
     },
     inBatches<UploadBlock, OwnedBatch>({
       keyOf: ownerOf,
-      async open(block) {
-        opened++
-        return { ...(await newBatch(buffers)), owner: ownerOf(block) }
-      },
+      open: async (block) => ({ ...(await newBatch(buffers)), owner: ownerOf(block) }),
       add: (batch, block) => add(upload, batch, block),
       isFull: (batch) => isFull(batch) || batch.bytes >= window.batchBytes()
     }),
     sendWindowed<OwnedBatch>({
       async send(batch) {
-        const isOnly = opened === 1 && batch.owner === upload
-        if (!(isOnly && root !== undefined && (await createInline(batch, root))))
-          await send(batch.owner, batch)
+        await send(batch.owner, batch)
         buffers.give(batch.buffer)
       },
       hasMemory: ({ batches }) => batches < BATCHES_MAX,
@@ -124,7 +115,7 @@ async function send(upload: Upload, batch: Batch): Promise<void> {
 }
 
 /** Accounts for a stored batch. Returns the lowest replica count of its blocks. */
-export function confirm(upload: Upload, batch: Batch, outcomes: readonly Outcome[]): number {
+function confirm(upload: Upload, batch: Batch, outcomes: readonly Outcome[]): number {
   const replicas = Math.min(...outcomes.map((outcome) => outcome.replicas))
   for (const outcome of outcomes) checkCopies(upload, outcome)
   addOutcomes(upload.tally, outcomes)

@@ -5,11 +5,10 @@ import { digestsAfter, plainDigests } from '../names/digest-list.ts'
 import { withEncryptionMark } from '../names/name-encryption.ts'
 import { putMetadataOf, writerOf } from '../names/put-metadata.ts'
 import { currentRef } from '../names/read-before-update.ts'
-import type { InliningRefs, Replaced } from '../names/ref-types.ts'
+import type { Replaced, UploadRefs } from '../names/ref-types.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from '../names/refs.ts'
 import type { RetentionDependencies } from '../names/replaced-pin.ts'
 import { retainReplaced } from '../names/replaced-versions.ts'
-import type { Ack, Outcome } from '../nodes/types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
 
 export type RefToPoint = RefSetOptions & {
@@ -29,12 +28,12 @@ export interface RefUpdate {
   before: Ref | undefined
   root: CID
   encrypted: boolean
-  /** The bytes that the put has sent. Absent if its blocks travel with the update. */
-  sentBytes?: number | undefined
+  /** The bytes that the put has sent. */
+  sentBytes: number
 }
 
 export interface PointDependencies extends RetentionDependencies {
-  refs: Pick<InliningRefs, 'get' | 'set' | 'owners' | 'createInline' | 'creator' | 'sharedName'>
+  refs: Pick<UploadRefs, 'get' | 'set' | 'owners' | 'creator' | 'sharedName'>
 }
 
 /** The steps of a commit that account for the copies of its state. */
@@ -115,10 +114,10 @@ function foreignState(before: Ref | undefined, after: Ref, writer: string | unde
 interface MetadataSources extends Pick<RefSetOptions, 'metadata'> {
   amend: RefToPoint['amend']
   writer: string | undefined
-  proof?: string | undefined
-  sentBytes?: number
+  proof: string | undefined
+  sentBytes: number
   /** The digest records that the name goes on listing. */
-  earlierDigests?: string | undefined
+  earlierDigests: string | undefined
 }
 
 async function metadataOf(
@@ -138,18 +137,4 @@ async function metadataOf(
     (await amend?.(merged, { before, root: root.cid, encrypted: root.encrypted !== undefined, sentBytes })) ??
     merged
   )
-}
-
-/** Fast path for small content under a new name, in one request. Undefined if it does not apply. */
-export async function pointNew(
-  { refs }: Pick<PointDependencies, 'refs'>,
-  { name, amend, backup: _, fallbackTitle: __, ...options }: RefToPoint,
-  { root, car, ack }: { root: UploadRoot; car: Uint8Array; ack: Ack | undefined }
-): Promise<{ ref: RefWithReceipts; stored: Outcome } | undefined> {
-  const isPlain = root.encrypted === undefined && root.loose !== true
-  const isUnconditional = options.ifSequence === undefined && options.ifMatch === undefined
-  if (!isPlain || !isUnconditional) return undefined
-  const [writer] = await refs.owners(options.signal)
-  const metadata = await metadataOf(undefined, { ...options, amend, writer }, root)
-  return await refs.createInline?.(name, { root: root.cid, car, ack }, { ...options, metadata })
 }

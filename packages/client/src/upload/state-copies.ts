@@ -3,7 +3,7 @@
  * claimed. The blocks that it has skipped count with the copies that a node has found, and no others count.
  */
 import { CairnError } from '@cairn/core'
-import { checkTrees, countByStatus } from '../names/copy-count.ts'
+import { checkTrees } from '../names/copy-count.ts'
 import { proofOf } from '../names/put-metadata.ts'
 import type { Ref } from '../names/ref-types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
@@ -56,7 +56,7 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
       }
       try {
         const checked = isRecounted || isRestored ? await checkTrees(nodes, after, request) : undefined
-        const recounted = isRecounted ? (checked ?? (await countByStatus(nodes, request))) : undefined
+        const recounted = isRecounted ? checked : undefined
         addSkipped(upload, root, recounted?.replicas ?? skipped)
       } catch (cause) {
         if (!CairnError.is(cause)) throw cause

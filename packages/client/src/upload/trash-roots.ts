@@ -20,7 +20,7 @@ import type { OpenedPin } from '../names/pins.ts'
 import { portableTerms } from '../names/portable-terms.ts'
 import { putFacts } from '../names/put-metadata.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
-import type { InliningRefs, Ref, RefSetOptions } from '../names/ref-types.ts'
+import type { Ref, RefSetOptions, UploadRefs } from '../names/ref-types.ts'
 import { jsonPost } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'
 import type { PutDependencies } from './importer.ts'
@@ -28,7 +28,7 @@ import { startPut } from './put.ts'
 
 export interface TrashDependencies extends PutDependencies {
   /** It takes names as the nodes see them. */
-  refs: InliningRefs
+  refs: UploadRefs
   /** The client's signing key, if it has one. */
   keyId?: string | undefined
 }
@@ -213,7 +213,7 @@ function checkKey({ kind, keyId }: Item, clientKeyId: string | undefined): void 
 
 /** Resolves with the name's root if it already has one. */
 async function setIfFree(
-  refs: InliningRefs,
+  refs: UploadRefs,
   name: string,
   root: string,
   options: RefSetOptions

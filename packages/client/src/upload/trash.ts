@@ -27,11 +27,9 @@ import {
 import { base64url } from 'multiformats/bases/base64'
 import { withBlockCache } from '../download/block-cache.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
-import { withOwner } from '../nodes/missing-owners.ts'
 import { jsonPost } from '../nodes/nodes.ts'
 import type { Signalled } from '../nodes/types.ts'
-import { type BucketDependencies, createBucket } from './bucket.ts'
-import type { Bucket } from './bucket-types.ts'
+import type { BucketDependencies } from './bucket.ts'
 import { createEncryptedBucket, secretAt } from './encrypted-bucket.ts'
 import {
   namesIn,
@@ -41,9 +39,6 @@ import {
   type TrashDependencies,
   trashRoots
 } from './trash-roots.ts'
-
-/** Concurrent deletes, which share commits. */
-const CONCURRENT_DELETES = 64
 
 /** Size of the cache of tree nodes, bytes. Without it, each check of each path would cost requests. */
 const CACHED_BYTES = 16 * 1024 * 1024
@@ -99,7 +94,7 @@ export interface Trash {
 export function createTrash(deps: TrashDependencies): Trash {
   const { secrets } = deps.encryption
   const opened = async (json: unknown): Promise<TrashEntry> => {
-    const entry = await withOwner(deps.nodes, json as TrashEntry)
+    const entry = json as TrashEntry
     const root = parseCid(`${entry.root}`)
     if (entry.action === 'remove') {
       // The entry must be listed even if its blocks cannot be read.
@@ -120,7 +115,7 @@ export function createTrash(deps: TrashDependencies): Trash {
   }
   const purge: Trash['purge'] = async (id, { signal } = {}) => {
     const path = `/v1/trash/${encodeURIComponent(id)}`
-    await deps.nodes.anyJson({ method: 'DELETE', path, signal }).catch(explainOldNode)
+    await deps.nodes.anyJson({ method: 'DELETE', path, signal })
   }
   const purgeIfComplete = async (id: string, restored: Restored, work: Signalled): Promise<Restored> => {
     if (!isFullyRestored(restored)) return restored
@@ -137,14 +132,8 @@ export function createTrash(deps: TrashDependencies): Trash {
   ): Promise<Edited> => {
     const edits = paths.map((path) => (typeof path === 'string' ? { path } : path))
     const { secret, bucket } = await openBucket(deps, name, work)
-    if (secret === undefined) {
-      return await editOnNode(name, { edits, lifetimeMs, permanent, retainOnly }, work).catch(
-        (error: unknown) => {
-          if (!permanent || !CairnError.is(error, 'WRONG_VERSION')) throw error
-          return deleteByKey(createBucket(deps, name), edits, work)
-        }
-      )
-    }
+    if (secret === undefined)
+      return await editOnNode(name, { edits, lifetimeMs, permanent, retainOnly }, work)
     const id = newStep()
     const retain = async ({ action: _, before, root, nodes, files, ...summary }: TrashUpdate) => {
       const tree = { root: `${root}`, nodes: nodes.map(base64url.baseEncode), files: files.map(String) }
@@ -171,7 +160,7 @@ export function createTrash(deps: TrashDependencies): Trash {
     },
     remove: async (roots, options = {}) => await opened(await trashRoots(deps, roots, options)),
     async list({ signal } = {}) {
-      const answer = await deps.nodes.anyJson({ path: '/v1/trash', signal }).catch(explainOldNode)
+      const answer = await deps.nodes.anyJson({ path: '/v1/trash', signal })
       const entries: TrashEntry[] = []
       for (const json of (answer as { entries: unknown[] }).entries) entries.push(await opened(json))
       return entries
@@ -226,27 +215,6 @@ async function openBucket(deps: BucketDependencies, name: string, { signal, onPr
   return { ref, encrypted, bucket, secret: ref?.root && (await secretAt({ ...deps, secrets }, ref.root)) }
 }
 
-/** For a node that has no trash. */
-async function deleteByKey(
-  bucket: Bucket,
-  edits: readonly PathEdit[],
-  { signal }: TrashWork
-): Promise<Edited> {
-  let objects = 0
-  for (const { path, ifMatch } of edits) {
-    const keys =
-      path.endsWith('/') && ifMatch === undefined
-        ? (await bucket.list({ prefix: path, signal })).map(({ key }) => key)
-        : [path]
-    for (let at = 0; at < keys.length; at += CONCURRENT_DELETES)
-      await Promise.all(
-        keys.slice(at, at + CONCURRENT_DELETES).map((key) => bucket.rm(key, { ifMatch, signal }))
-      )
-    objects += keys.length
-  }
-  return { objects }
-}
-
 /** @param path the name, and the segments after it */
 function post(
   { nodes }: BucketDependencies,
@@ -254,22 +222,8 @@ function post(
   body: object,
   { signal, onProgress }: TrashWork
 ): Promise<unknown> {
-  return nodes
-    .anyJson({
-      ...jsonPost(
-        `/v1/buckets/${[toRefName(name), ...rest].map(encodeURIComponent).join('/')}`,
-        body,
-        signal
-      ),
-      ...(onProgress && { onProgress: ({ files }) => files === undefined || onProgress(files) })
-    })
-    .catch(explainOldNode)
-}
-
-function explainOldNode(cause: unknown): never {
-  if (!CairnError.is(cause, 'NOT_FOUND') || !cause.message.startsWith('no route')) throw cause
-  throw new CairnError('WRONG_VERSION', 'this node has no trash, because it runs a version before 0.3.0', {
-    cause,
-    hint: 'upgrade it or use another node; to delete files for good: cairn rm --permanent NAME/PATH'
+  return nodes.anyJson({
+    ...jsonPost(`/v1/buckets/${[toRefName(name), ...rest].map(encodeURIComponent).join('/')}`, body, signal),
+    ...(onProgress && { onProgress: ({ files }) => files === undefined || onProgress(files) })
   })
 }

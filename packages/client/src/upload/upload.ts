@@ -9,14 +9,10 @@ import type { Kept } from '../names/retained-blocks.ts'
 import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import type { Ack, HeldReceipt, Pin } from '../nodes/types.ts'
 import type { UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
-import { type Batch, carBody } from './batch.ts'
 import { claimTargetOf, type TargetOptions } from './claim-target.ts'
 import { newTally, type Tally } from './outcome.ts'
 import type { PointDependencies, RefToPoint } from './set-name.ts'
 import { newUploadId, type Upload, type UploadWatcher } from './state.ts'
-
-/** A put below this size is inlined in the request that creates its name. */
-const INLINE_BYTES_MAX = 64 * 1024
 
 export interface UploadOptions {
   /** The pin's title. It is not a name that another put updates: for that, use `ref`. */
@@ -113,23 +109,8 @@ export async function upload(
     const first = blocks.next()
     first.catch(() => {}) // `sendAll` awaits it
     // A page that only reads does not load it.
-    const { commitRoot, confirm, pointNew, sendAll } = await import('./send.ts')
-    let named: RefWithReceipts | undefined
-    const isPlain =
-      retainRoot === undefined && onReceipt === undefined && rest.replicas === ref?.replicas && !ref?.backup
-    /** Tries to store the only batch in the request that creates its name. Returns true on success. */
-    const tryInline = async (batch: Batch, root: UploadRoot): Promise<boolean> => {
-      const car = carBody(batch)
-      const { ack } = rest
-      if (ref === undefined || !isPlain || ack === 'strict' || car.length > INLINE_BYTES_MAX) return false
-      const created = await pointNew(deps, { ...ref, signal: upload.signal }, { root, car, ack })
-      if (created === undefined) return false
-      confirm(upload, batch, [created.stored])
-      named = created.ref
-      return true
-    }
-    const root = await sendAll(upload, blocks, { first, failed, createInline: tryInline })
-    if (named !== undefined) return { ...upload.tally, root, pin: undefined, ref: named }
+    const { commitRoot, sendAll } = await import('./send.ts')
+    const root = await sendAll(upload, blocks, { first, failed })
     const committed = await commitRoot(upload, deps, root, {
       retainRoot,
       bucket,

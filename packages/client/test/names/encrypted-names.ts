@@ -4,7 +4,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nameDecryptor, withHiddenNames } from '../../src/names/encrypted-names.ts'
 import { withPlainNames } from '../../src/names/plain-status.ts'
-import type { InliningRefs } from '../../src/names/ref-types.ts'
+import type { UploadRefs } from '../../src/names/ref-types.ts'
 
 test('a status spells out encrypted names only for a client with their key', async () => {
   const secret = new Uint8Array(32)
@@ -28,14 +28,14 @@ test('a status spells out encrypted names only for a client with their key', asy
 
 test('an update without a quorum fails under the name that was typed', async () => {
   const sent: string[] = []
-  const node: Pick<InliningRefs, 'get' | 'set'> = {
+  const node: Pick<UploadRefs, 'get' | 'set'> = {
     get: (name) => Promise.reject(new CairnError('NOT_FOUND', `there is no name ${name}`)),
     async set(name) {
       sent.push(name)
       throw new CairnError('TOO_FEW_REPLICAS', `no quorum for ${name}: nothing was changed`)
     }
   }
-  const refs = withHiddenNames(node as InliningRefs, [new Uint8Array(32).fill(7)])
+  const refs = withHiddenNames(node as UploadRefs, [new Uint8Array(32).fill(7)])
   const error = await refs.set('taxes', 'same', { hide: true }).catch((thrown: unknown) => thrown)
   assert.match(sent.join(), /^encrypted:/)
   assert.ok(CairnError.is(error, 'TOO_FEW_REPLICAS'))

@@ -44,7 +44,8 @@ const HEALTHY = {
   blocks: 10,
   byCopies: [0, 0, 0, 10],
   repairing: { blocks: 0, bytes: 0 },
-  usage: { readOnly: false }
+  usage: { readOnly: false },
+  disks: [] as NodeStatus['disks']
 } as NodeStatus
 const quota = (usedBytes: number) => ({ quota: { bytes: 1e9, eventualBytes: 1e9, usedBytes } })
 const FRIENDS = { ...quota(1e6), people: [] }

@@ -47,7 +47,7 @@ const KINDS = {
   WRONG_NETWORK: { status: 403, exit: 8, retryable: false },
   /** The network secret does not match. */
   WRONG_SECRET: { status: 403, exit: 8, retryable: false },
-  /** A peer uses an incompatible protocol version. */
+  /** A peer or node runs an incompatible version. */
   WRONG_VERSION: { status: 409, exit: 1, retryable: false },
   /** A node, or a quorum of nodes, could not be reached. */
   UNREACHABLE: { status: 503, exit: 3, retryable: true },

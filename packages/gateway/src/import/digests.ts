@@ -1,8 +1,9 @@
 /** The digests that a source has of an object, its ETag and its checksum, computed over a download. */
+
 import type { IncomingHttpHeaders } from 'node:http'
 import { createSum } from '@cairn/blocks/hashing'
+import { headerText } from '../http/header-text.ts'
 import { ALGORITHMS, type Algorithm, base64Of, checksumHeader } from '../s3/checksums.ts'
-import { headerText } from '../s3/signature-v4.ts'
 
 type PartSizes = readonly number[] | undefined
 

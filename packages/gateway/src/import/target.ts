@@ -83,7 +83,7 @@ function serverOf({ source: { endpoint } }: ImportRequest): string {
   return origin + pathname.replace(/\/$/, '')
 }
 
-/** Why the source may be a wrong one. @param importedFrom undefined after an import by version 0.3.0 */
+/** Why the source may be a wrong one. @param importedFrom undefined if the last import recorded none */
 async function sourceDoubt(job: Job, request: ImportRequest, importedFrom: string | undefined) {
   const server = serverOf(request)
   // A server may have several addresses, but its outdated replica shares versions too.

@@ -87,9 +87,7 @@ async function receive(
       memory.pause()
       await allVerified()
       const batch: PutBlock[] = compressed
-        ? await Promise.all(
-            sections.map((section) => finalBlockOf(section, node.network.compression === true))
-          )
+        ? await Promise.all(sections.map((section) => finalBlockOf(section, node.network.compression)))
         : sections.map((block) => ({ ...block, verified: true }))
       const onReleased = (): void => {
         for (const { bytes } of batch) blockBuffers.give(bytes)

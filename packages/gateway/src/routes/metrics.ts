@@ -103,7 +103,7 @@ function monitorLoopDelay(): IntervalHistogram {
   return loop
 }
 
-function diskMetrics({ usage, disks = [], scrub, damage }: NodeStatus): Metric[] {
+function diskMetrics({ usage, disks, scrub, damage }: NodeStatus): Metric[] {
   const troubled = disks.filter(({ problem }) => problem !== undefined).length
   return [
     gauge('cairn_store_blocks', 'Blocks on this disk.', usage.blocks),

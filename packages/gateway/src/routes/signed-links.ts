@@ -4,7 +4,7 @@
  * authenticated (AES-GCM under a key derived from the node's token), so a link cannot be edited to open
  * anything else. It works only as long as the token that requested it.
  */
-import { createCipheriv, createDecipheriv, createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
+import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { parseCid } from '@cairn/blocks'
 import type { CairnNode } from '@cairn/node'
@@ -12,6 +12,7 @@ import type { CID } from 'multiformats/cid'
 import { isTokenValid } from '../http/bearer-token.ts'
 import { closeWhenRevoked } from '../http/revocation.ts'
 import { disconnectSignal } from '../http/streams.ts'
+import { legacyGrant } from '../migrations/signed-links.ts'
 import { parseAddress } from '../web/address.ts'
 import { createLimiter } from '../web/admission.ts'
 import { sendDeadLink, sendLinked } from '../web/linked-content.ts'
@@ -29,11 +30,11 @@ interface Grant {
   untilMs: number
   /** Present in a revocable link, which works only while the node lists this id. */
   id?: string
-  /** The token that requested the link. Absent in the links of 0.6.0 and earlier. */
+  /** The token that requested the link. An old link may lack it. */
   token?: string
   /** The heading of the page of a root, which has no name in `path`. */
   name?: string
-  /** Version 0.1.0 signed only the root, so its links open nothing but a root that is a single file. */
+  /** The link opens nothing but a root that is a single file. */
   isFileOnly?: boolean
 }
 
@@ -86,7 +87,9 @@ export function createContentLinks(
     async send({ req, res }) {
       const [, token = '', label = '', rest = ''] =
         /^\/v1\/content\/([^/]+)\/([^/?]*)(.*)$/.exec(req.url ?? '') ?? []
-      const grant = token.startsWith(PREFIX) ? decrypt(token, key) : legacyGrant(token, label, node.token)
+      const grant: Grant | undefined = token.startsWith(PREFIX)
+        ? decrypt(token, key)
+        : legacyGrant(token, label, node.token)
       if (grant === undefined || !isLabel(label, grant) || !(await isValid(grant)))
         return await sendDeadLink({ req, res })
       await node.clock.check('tell whether the link has expired')
@@ -141,14 +144,4 @@ function decrypt(token: string, key: Buffer): Grant | undefined {
   } catch {
     return undefined // truncated, edited, or issued by another node
   }
-}
-
-function legacyGrant(token: string, cid: string, secret: string): Grant | undefined {
-  const [until = '', signature = ''] = token.split('.')
-  const presented = Buffer.from(signature)
-  const expected = Buffer.from(
-    createHmac('sha256', secret).update(`content ${cid} ${until}`).digest('base64url')
-  )
-  if (presented.length !== expected.length || !timingSafeEqual(presented, expected)) return undefined
-  return { cid, path: [], untilMs: Number.parseInt(until, 36), isFileOnly: true }
 }

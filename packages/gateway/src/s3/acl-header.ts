@@ -1,8 +1,9 @@
 /** Canned ACLs. All keys belong to one owner, so an ACL is either private or public. */
+
 import type { IncomingHttpHeaders } from 'node:http'
 import type { BucketSettings, ObjectAttributes } from '@cairn/blocks'
+import { headerText } from '../http/header-text.ts'
 import { S3Error } from './errors.ts'
-import { headerText } from './signature-v4.ts'
 
 /** The request header, which is also stored with a public object. */
 export const ACL_HEADER = 'x-amz-acl'

@@ -1,19 +1,12 @@
 /** Authentication of S3 requests: selects the signature version, or the anonymous principal. */
 
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
+import { headerText } from '../http/header-text.ts'
 import { closeWhenRevoked } from '../http/revocation.ts'
 import { queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import { isVersion2, noSignedChunks, verifyV2 } from './signature-v2.ts'
-import {
-  ANONYMOUS,
-  headerText,
-  type Keys,
-  type Signable,
-  type Signed,
-  UNSIGNED,
-  verifyV4
-} from './signature-v4.ts'
+import { ANONYMOUS, type Keys, type Signable, type Signed, UNSIGNED, verifyV4 } from './signature-v4.ts'
 
 /** @throws S3Error if the request has a signature that is malformed, expired or wrong */
 export async function authenticate(request: Signable, keys: Keys, nowMs: number): Promise<Signed> {

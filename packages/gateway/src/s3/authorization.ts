@@ -3,9 +3,11 @@
  * `evaluator.ts` judge. Every operation declares its permission in the operation table, and asks again for
  * whatever else it touches, such as a copy's source.
  */
+
 import type { IncomingHttpHeaders } from 'node:http'
 import { isVersionId } from '@cairn/blocks'
 import { isHidden } from '@cairn/node/routes'
+import { headerText } from '../http/header-text.ts'
 import { ACL_HEADER, checkAcl, publicAclOf } from './acl-header.ts'
 import { canonicalBucket, queryValue } from './address.ts'
 import { bucketDenials, bucketStatements, isWritableByAcl } from './bucket-statements.ts'
@@ -25,7 +27,7 @@ import { withoutOverwrites } from './no-delete-keys.ts'
 import { FOR_VERSION, isForObjects, kindOf, type Permission, READING } from './permissions.ts'
 import type { S3Request } from './request.ts'
 import { settingsIfAny, settingsOf, unsignedSettings } from './shared-snapshot.ts'
-import { ANONYMOUS, headerText } from './signature-v4.ts'
+import { ANONYMOUS } from './signature-v4.ts'
 import { lookUpVersion } from './versions.ts'
 
 /** The owner of every bucket and object. */

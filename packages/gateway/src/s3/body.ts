@@ -1,16 +1,18 @@
 /**
  * Streaming request body. Its length is verified while it arrives, its signed hash and checksums at the end.
  */
+
 import { hash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { openSum, type RunningSum } from '@cairn/blocks/hashing'
 import type { PutFileOptions } from '@cairn/node'
+import { headerText } from '../http/header-text.ts'
 import { readBody, STALL_MS } from '../http/request-body.ts'
 import { withAdmission } from '../http/upload-admission.ts'
 import { readChunked } from './aws-chunked.ts'
 import { type Algorithm, base64Of, type Expected, expectedChecksum, verifyChecksum } from './checksums.ts'
 import { S3Error } from './errors.ts'
-import { type Chain, headerText, type Signed, UNSIGNED } from './signature-v4.ts'
+import { type Chain, type Signed, UNSIGNED } from './signature-v4.ts'
 
 /** Limit on an XML body, bytes: enough for 1,000 escaped keys of 1,024 bytes. */
 const XML_BYTES_MAX = 8 * 1024 * 1024
@@ -21,7 +23,7 @@ export interface Body {
   /** The declared length. Undefined with only `Transfer-Encoding: chunked`. */
   length: number | undefined
   /** Feeds the checksums. The caller passes all bytes again, in order and in large pieces. */
-  add: NonNullable<PutFileOptions['beside']>
+  add: NonNullable<PutFileOptions['onChunk']>
   /**
    * Verifies the checksums. The body must not be committed before. @param md5 hexadecimal
    * @throws S3Error BadDigest, XAmzContentSHA256Mismatch, MalformedTrailerError

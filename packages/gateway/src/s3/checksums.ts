@@ -1,8 +1,9 @@
 /** S3's checksum algorithms, for request bodies and for multipart objects. */
+
 import type { IncomingHttpHeaders } from 'node:http'
 import { CRCS, createSum, joinCrcs } from '@cairn/blocks/hashing'
+import { headerText } from '../http/header-text.ts'
 import { S3Error } from './errors.ts'
-import { headerText } from './signature-v4.ts'
 
 const KINDS = { ...CRCS, sha1: undefined, sha256: undefined } as const
 

@@ -1,10 +1,10 @@
 /** The condition keys of policies, and their values in a request. A value is what the operation acts on. */
+import { headerText } from '../http/header-text.ts'
 import { clientOf } from '../http/proxies.ts'
 import { decode, queryValue } from './address.ts'
 import { type AccessRequest, ALREADY_JUDGED, type Condition, UNKNOWN } from './evaluator.ts'
 import { isForObjects, kindOf, type Permission } from './permissions.ts'
 import type { S3Request } from './request.ts'
-import { headerText } from './signature-v4.ts'
 
 export type ValueType = 'text' | 'number' | 'time' | 'boolean' | 'address'
 type Value = ReturnType<AccessRequest['conditionValue']>

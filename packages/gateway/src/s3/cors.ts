@@ -1,10 +1,11 @@
 /** CORS responses: the answer to a preflight request, and the headers of all others, including errors. */
+
 import type { ServerResponse } from 'node:http'
 import type { CorsRule } from '@cairn/blocks'
+import { headerText } from '../http/header-text.ts'
 import { type CorsRequest, corsRuleFor, HEADER_NAME } from './cors-rules.ts'
 import { S3Error } from './errors.ts'
 import { type UnsignedRequest, unsignedSettings } from './shared-snapshot.ts'
-import { headerText } from './signature-v4.ts'
 
 const METHOD = 'access-control-request-method'
 const HEADERS = 'access-control-request-headers'

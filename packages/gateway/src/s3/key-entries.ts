@@ -7,7 +7,7 @@ import { CairnError } from '@cairn/core'
 import type { CairnNode, CredentialStore, GetOptions } from '@cairn/node'
 import type { Access } from './signature-v4.ts'
 
-/** Prefix of the entries of private keys. Nodes of 0.1.0 do not look there. */
+/** Prefix of the entries of private keys. */
 const PRIVATE = 'private/'
 /** Prefix of the entries of version 2: keys with `noDelete` or `prefix`, and those with foreign ids. */
 const VERSION_2 = '\0key2\0'

@@ -1,12 +1,13 @@
 /** Object metadata, and its conversion from and to HTTP headers. */
+
 import type { IncomingHttpHeaders } from 'node:http'
 import type { ObjectAttributes, StoredObject } from '@cairn/node'
+import { headerText } from '../http/header-text.ts'
 import { headerBytes, isPrintableAscii, STORED_HEADERS } from '../http/stored-headers.ts'
 import { ACL_ALTERNATIVE, aclHeaders } from './acl-header.ts'
 import { ALGORITHMS, checksumHeader } from './checksums.ts'
 import { NO_KMS } from './encryption.ts'
 import { S3Error } from './errors.ts'
-import { headerText } from './signature-v4.ts'
 
 const META = 'x-amz-meta-'
 /** Stored if the metadata arrived in Latin-1, so that it is returned in the same encoding. */

@@ -24,7 +24,7 @@ const ID = /^[0-9a-f]{32}$/
 const PAGE = 1_000
 /** Stored header with the upload's id, which the completed object retains. */
 export const UPLOAD_ID_HEADER = 'x-cairn-upload-id'
-/** Stored header with the access key that began the upload. Absent if 0.2.0 began it. */
+/** Stored header with the access key that began the upload. An old upload may lack it. */
 export const INITIATOR_HEADER = 'x-cairn-initiator'
 
 export interface Upload {
@@ -51,7 +51,7 @@ function initiatedMs(id: string): number {
   return Number.parseInt(id.slice(0, 12), 16)
 }
 
-/** Whether this upload created the object. Objects of uploads that 0.2.0 began record no id. */
+/** Whether this upload created the object. The object of an old upload records no id. */
 export function isResultOf(object: StoredObject, id: string): boolean {
   const recorded = object.headers?.[UPLOAD_ID_HEADER]
   return recorded === undefined ? object.modifiedMs >= initiatedMs(id) : recorded === id

@@ -191,8 +191,7 @@ export async function uploadPartCopy(request: S3Request): Promise<void> {
   const storing = s3.files.put(bytes, {
     ...(await putOptionsOf(request)),
     dataKey: envelope?.dataKey,
-    onChunk: sums.add,
-    beside: sums.add
+    onChunk: sums.add
   })
   storing.catch(sums.giveUp)
   const part = await withStoredFile(s3, storing, async (file) => {

@@ -84,8 +84,6 @@ export async function storeBody(
     inline,
     onChunk: body.add,
     dataKey: envelope?.dataKey,
-    carried: inline,
-    beside: body.add, // for a program's own `Files` with the names of 0.3.0
     ...(await putOptionsOf(request))
   })
   const file = await storing.catch((error) => {

@@ -12,13 +12,14 @@ import type {
   StoredFile,
   UploadTarget
 } from '@cairn/node'
+import { headerText } from '../http/header-text.ts'
 import type { TrustedProxies } from '../http/proxies.ts'
 import { sendBody } from '../http/streams.ts'
 import { type Address, queryValue } from './address.ts'
 import { S3Error, toS3Error } from './errors.ts'
 import type { Permission } from './permissions.ts'
 import type { RecentUploads } from './recent-uploads.ts'
-import { headerText, type Keys, type Signed } from './signature-v4.ts'
+import type { Keys, Signed } from './signature-v4.ts'
 import { documentOf, element, XML_DECLARATION, type Xml } from './xml.ts'
 
 export interface S3Backend {

@@ -1,12 +1,13 @@
 /** AWS Signature Version 2, in a presigned URL (the default of `aws s3 presign` and boto3) or a header. */
+
 import { createHmac } from 'node:crypto'
+import { headerText } from '../http/header-text.ts'
 import { encode, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import {
   accessOf,
   constantTimeEqual,
   EXPIRES_S_MAX,
-  headerText,
   type Keys,
   type Signable,
   type Signed,

@@ -1,6 +1,8 @@
 /** AWS Signature Version 4, in a header or a presigned URL. Every header that S3 acts on must be signed. */
+
 import { createHmac, createSecretKey, hash, type KeyObject, timingSafeEqual } from 'node:crypto'
 import type { IncomingHttpHeaders } from 'node:http'
+import { headerText } from '../http/header-text.ts'
 import { type Address, encode, queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 
@@ -305,10 +307,4 @@ function trimmed(value: string): string {
 function byBytes(one: string, other: string): number {
   const [a, b] = [one.replace('=', '\0'), other.replace('=', '\0')]
   return a < b ? -1 : Number(a > b)
-}
-
-/** A header as one string. Node joins repeated headers with commas. */
-export function headerText(headers: IncomingHttpHeaders, name: string): string | undefined {
-  const value = headers[name]
-  return Array.isArray(value) ? value.join(',') : value
 }

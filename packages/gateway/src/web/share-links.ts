@@ -35,7 +35,7 @@ export interface ShareLinks {
   sendBlock(request: Exchange, block: string, link: string | undefined): Promise<void>
 }
 
-/** @param servesAllBlocks as a file server does. The links of release 0.4.0 have no terms, and need that */
+/** @param servesAllBlocks as a file server does. Old links have no terms, and need that */
 export function createShareLinks(site: Site, { servesAllBlocks = false } = {}): ShareLinks {
   const limit = createLimiter()
   const isInLink = createLinkBlocks((cid) => site.get(cid))

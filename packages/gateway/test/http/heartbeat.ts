@@ -14,7 +14,14 @@ import { serveNode } from '../support/splitting.ts'
 
 const late = suite('slow responses')
 
-const REPORT: UsageReport = { names: [], blocks: 3, bytes: 30 }
+const REPORT: UsageReport = {
+  names: [],
+  blocks: 3,
+  bytes: 30,
+  logicalBytes: 30,
+  stored: { nodes: 1, bytes: 30, savedBytes: 0 },
+  garbage: { blocks: 0, bytes: 0 }
+}
 /** Every response counts as slow at once, so machine load does not matter. */
 const IMPATIENT = { linesMs: 0, blanksMs: 0, signMs: 1 }
 

@@ -130,8 +130,8 @@ export function loneNode({
   const lone: Lone = {
     id,
     name,
-    version: '0.1.0',
-    network,
+    version: '0.6.0',
+    network: { ...network, compression: false, minCopies: 'majority' },
     home: '(memory)',
     ...own,
     credentials: createCredentialRegistry(own),
@@ -151,7 +151,7 @@ export function loneNode({
     invite: () => '/ip4/127.0.0.1/tcp/1/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA',
     announceHttp: () => {},
     clock: { problem: async () => undefined, check: async () => {} },
-    lending: () => ({ diskBytes: 0, capacity: 0, sentInHour: 0, sentInDay: 0 }),
+    lending: () => ({ diskBytes: 0, capacity: 0, sentInHour: 0, sentInDay: 0, sentInMonth: 0 }),
     disks: {
       list: () => [],
       add: async () => Promise.reject(new CairnError('BAD_CONFIG', 'this node has no disks')),
@@ -215,7 +215,14 @@ export function loneNode({
       remove: async () => Promise.reject(new CairnError('NOT_FOUND', 'it mirrors nothing')),
       promote: async () => Promise.reject(new CairnError('NOT_FOUND', 'it mirrors nothing'))
     },
-    usage: async () => ({ names: [], blocks: blocks.size, bytes: bytesOf() }),
+    usage: async () => ({
+      names: [],
+      blocks: blocks.size,
+      bytes: bytesOf(),
+      logicalBytes: bytesOf(),
+      stored: { nodes: 1, bytes: bytesOf(), savedBytes: 0 },
+      garbage: { blocks: 0, bytes: 0 }
+    }),
     async pin(root, { name, replicas: wanted = replicas, lifetimeMs = 0 } = {}) {
       const attributes = { root, upload: '', name, replicas: wanted, blocks: 1, bytes: 1, createdMs: 0 }
       const pin = { ...attributes, owner: id, lifetimeMs }
@@ -241,6 +248,8 @@ export function loneNode({
       alive: 1,
       members: 1,
       usage: usage(),
+      disks: [],
+      connection: { type: 'unknown', relays: [], message: 'alone' },
       scrub: scrubStatus,
       damage,
       forecast: undefined
@@ -260,7 +269,7 @@ export function loneNode({
         zone: undefined,
         full: false,
         http: undefined,
-        version: '0.1.0',
+        version: '0.6.0',
         incarnation: 0,
         state: 'alive',
         rttMs: undefined,

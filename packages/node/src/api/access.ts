@@ -112,7 +112,7 @@ export interface NodeLinkServers {
   find(): Promise<LinkServers>
 }
 
-/** A signed link that is listed so that it can be revoked, as the web UI of release 0.4.0 made them. */
+/** A signed link that is listed so that it can be revoked. */
 export interface SharedLink {
   id: string
   /** The name and path, as the user saw them. */

@@ -129,8 +129,6 @@ export interface Buckets {
    * be outdated. Always undefined in a public network, where a wrong guess would show bytes to a stranger.
    */
   knownPlain?(name: string): Promise<KnownBucket | undefined>
-  /** @deprecated Use `knownPlain`. False for a bucket with lifecycle rules. */
-  isKnownPlain?(name: string): Promise<boolean>
   /** @throws NOT_FOUND, NOT_EMPTY */
   remove(name: string): Promise<void>
   /**
@@ -161,7 +159,7 @@ export interface ChangedBucket {
   id: string
   /** The root from which the client made the change. Undefined for a new bucket. */
   before: CID | undefined
-  /** The ref version that had this root. The commit applies to no other. Clients of 0.1.0 omit it. */
+  /** The ref version that had this root. The commit applies to no other. Without it, the root decides. */
   base?: { epoch: number; sequence: number }
   /** An earlier attempt to send this commit failed, and may have been applied. */
   resent?: boolean
@@ -199,7 +197,7 @@ export interface NodeBuckets extends Buckets {
    * its later record. Returns any other ref as it is. @throws BUSY, NOT_FOUND, TOO_FEW_REPLICAS
    */
   folded(ref: RefRecordView): Promise<RefRecordView>
-  /** The first call may scan a bucket that 0.1.0 wrote. @throws NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET */
+  /** The first call may scan a bucket without counters. @throws NOT_FOUND, TOO_FEW_REPLICAS, WRONG_SECRET */
   usage(name: string): Promise<BucketUsage & { quota: BucketQuota }>
   /** Makes a change that a client has encrypted with the bucket's key. @throws as `change` does */
   changeEncrypted(name: string, request: Uint8Array): Promise<void>

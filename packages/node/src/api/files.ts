@@ -42,10 +42,6 @@ export interface PutFileOptions extends FileOptions {
   onChunk?: ChunkConsumer | undefined
   /** Encrypts the file with this key from `Files.dataKeys`. Its `md5` is still that of the plaintext. */
   dataKey?: Uint8Array | undefined
-  /** @deprecated Use `inline`. */
-  carried?: boolean
-  /** @deprecated Use `onChunk`. */
-  beside?: ChunkConsumer
 }
 
 type ChunkConsumer = (bytes: Uint8Array, sha256?: Promise<string>) => Promise<unknown>

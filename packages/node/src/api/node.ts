@@ -40,7 +40,6 @@ import type { Flow } from './flow.ts'
 import type { StateLocks } from './locks.ts'
 import type { MirrorRequest, PromoteRequest, Promotion } from './mirrors.ts'
 import type {
-  BroughtBlocks,
   CopyCheck,
   RefDraft,
   RefOutcome,
@@ -169,7 +168,7 @@ export interface NetworkInfo {
   id: string
   /** Anyone may join. Otherwise a node needs an invite. */
   open: boolean
-  /** Each person owns their data. Absent up to release 0.4.0, where `rules` implies it. */
+  /** Each person owns their data. Absent in other networks. */
   personal?: boolean
   replicas: number
   /**
@@ -177,10 +176,10 @@ export interface NetworkInfo {
    * has one.
    */
   owner?: PeerId
-  /** Whether this node compresses new blocks. Absent up to release 0.2.0. */
-  readonly compression?: boolean
-  /** The copies without which S3 and the file server refuse a write. Absent up to release 0.4.0. */
-  readonly minCopies?: number | 'majority'
+  /** Whether this node compresses new blocks. */
+  readonly compression: boolean
+  /** The copies without which S3 and the file server refuse a write. */
+  readonly minCopies: number | 'majority'
   /** The admission rules of a permissionless network. Absent otherwise. */
   rules?: SeatRules
   /** In a `personal` network: the other nodes with this node's encryption key. It can update their names. */
@@ -216,7 +215,6 @@ export interface CairnNode {
   revokeInvites(options?: RevocationOptions): Promise<Revocation>
   /**
    * Turns the compression of new blocks on or off: in a private network on all nodes, else on this one.
-   * @throws WRONG_VERSION until all nodes of a private network support it
    */
   setCompression(on: boolean): Promise<void>
   /** Sets `network.minCopies`: in a private network on all nodes, else on this one. */
@@ -272,8 +270,7 @@ export interface CairnNode {
      */
     get(ref: { owner: PeerId; name: string }, options?: { latest?: boolean }): Promise<RefView | undefined>
     /**
-     * Updates a ref owned by this node or by the network (`network.owner`). With `brought`, creates a ref
-     * from inlined blocks that are not stored yet; `stored` reports their outcome.
+     * Updates a ref owned by this node or by the network (`network.owner`).
      * @throws TOO_FEW_REPLICAS, REF_CONFLICT, REF_STALE, NOT_FOUND, FORBIDDEN
      */
     set(
@@ -281,11 +278,10 @@ export interface CairnNode {
       request: RefRequest,
       owner?: PeerId,
       options?: Pick<WorkOptions, 'onProgress'> & {
-        brought?: BroughtBlocks | undefined
         /** The update comes from a restricted token, which may not endanger a bucket with object lock. */
         restricted?: boolean
       }
-    ): Promise<RefUpdate & { stored?: Outcome }>
+    ): Promise<RefUpdate>
     /** Returns the next record unsigned, for a caller that holds the owner's key elsewhere. */
     draft(want: RefRequest & { owner: PeerId; name: string }): Promise<RefDraft>
     /**
@@ -489,7 +485,6 @@ export type * from '@cairn/blocks/api'
 export type { Flow } from './flow.ts'
 export type { MirrorRequest, PromoteRequest, Promotion } from './mirrors.ts'
 export type {
-  BroughtBlocks,
   RefDraft,
   RefOutcome,
   RefReceiptView,

@@ -1,5 +1,4 @@
 /** Public types of refs, for applications, the gateway and the CLI. */
-import type { Ack, Block } from '@cairn/blocks'
 import type { PeerId, RefTerms, RefWant } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
@@ -10,13 +9,6 @@ export interface RefRequest
   root: CID | 'same' | undefined
   metadata?: Record<string, string>
   ifRoot?: CID
-}
-
-/** All blocks below the root of a new ref. They may be stored nowhere yet. */
-export interface BroughtBlocks {
-  readonly blocks: readonly (Block & { readonly verified: true })[]
-  /** Which receipts the blocks need before the vote. `all` by default. */
-  readonly ack?: Ack
 }
 
 /** A request to count the copies of trees that a ref retains. */

@@ -17,7 +17,7 @@ export interface NodeRepair {
 }
 
 export interface Traffic {
-  /** Absent if the node did not answer, runs 0.4.0 or earlier, or is another node of an open network. */
+  /** Absent if the node did not answer, or is another node of an open network. */
   paths?: NodePath[] | undefined
   /** Has only the nodes that are repairing and report it. */
   repairs: NodeRepair[]

@@ -122,7 +122,6 @@ export function createBuckets(
       return secret && createFiles(shell, secret)
     },
     knownPlain: knownBuckets.find,
-    isKnownPlain: async (typed) => (await knownBuckets.find(typed))?.hasLifecycle === false,
     async remove(typed) {
       await committer.remove(toRefName(typed), async (tree) => {
         for (const prefix of ['', VERSIONS_PREFIX]) {

@@ -68,7 +68,7 @@ async function claimListedBlocks(
   const plan = claimsToMake(nameClaimer(shell), record, last, [])
   if (plan === undefined || !coversPlan(added, plan, last)) return false
   if (last?.root === undefined) await shell.claims.uploads.creations.begin(record, added.blocks)
-  await log.append(plan.logged.filter(({ root }) => includesRoot(listedTrees(added), root)))
+  await log.append(plan.logged.filter(({ root }) => equalBytes(added.root.bytes, root)))
   await batchWriter(shell, plan, added)(added.blocks)
   return true
 }
@@ -79,13 +79,9 @@ function coversPlan(added: Added, { roots, except: claimed }: Holding, last: Ref
   const uploadsAreClaimed = claimedAt === undefined || (last !== undefined && isAboveHorizon(last, claimedAt))
   const baseIsClaimed = before === undefined || includesRoot(claimed, before.bytes)
   const hasOtherTrees = roots.some(
-    (root) => !includesRoot(claimed, root) && !includesRoot(listedTrees(added), root)
+    (root) => !includesRoot(claimed, root) && !equalBytes(added.root.bytes, root)
   )
   return !isPartial && uploadsAreClaimed && baseIsClaimed && !hasOtherTrees
-}
-
-function listedTrees({ root, trees = [] }: Added): Uint8Array[] {
-  return [root, ...trees].map(({ bytes }) => bytes)
 }
 
 /** Finds the new blocks by comparing the proposal's trees with those of its predecessor. */

@@ -89,10 +89,10 @@ export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promi
 export function batchWriter(
   shell: TreeClaimsDeps,
   holding: ClaimTerms,
-  added: Pick<Added, 'ack' | 'onStored' | 'graceful' | 'reserve' | 'minCopies'>,
+  added: Pick<Added, 'ack' | 'graceful' | 'reserve' | 'minCopies'>,
   find: FindBlock = (cid) => shell.reads.get(cid)
 ): BatchWriter {
-  const { ack = 'quorum', onStored, graceful = false, reserve = false, minCopies = false } = added
+  const { ack = 'quorum', graceful = false, reserve = false, minCopies = false } = added
   const { kind, id, sequence, live, replicas, alone } = holding
   const claim = { kind, id, sequence, live, by: shell.claimer }
   const put = (blocks: readonly Pending[]) =>
@@ -110,9 +110,7 @@ export function batchWriter(
     const complete = uploads.length === 0 ? blocks : blocks.filter(isNeeded)
     const batch = alone && !minCopies ? await claimLocally(shell, holding, complete) : complete
     if (batch.length === 0) return
-    const outcome = await put(batch)
-    const { absent } = outcome
-    onStored?.(outcome)
+    const { absent } = await put(batch)
     // A new holder does not have the block yet, so it is sent as in any put.
     for (let at = 0; at < absent.length; at += SEND_BLOCKS) {
       const next = absent.slice(at, at + SEND_BLOCKS)

@@ -22,7 +22,7 @@ export interface ChunkedFile {
 export interface ChunkOptions {
   memory: Pick<MemoryShare, 'grow' | 'maxHashing'>
   /** See `Files.put`. */
-  onChunk: PutFileOptions['beside']
+  onChunk: PutFileOptions['onChunk']
   /** See `leavesAhead`. */
   reuse: boolean
   dataKey?: Uint8Array | undefined

@@ -151,8 +151,7 @@ export function createFiles(shell: FilesDeps, secret?: Uint8Array): Files {
   }
 
   const files: Files = {
-    async put(source, { carried: inline, beside: onChunk, ...rest } = {}) {
-      const options = { inline, onChunk, ...rest }
+    async put(source, options = {}) {
       if (options.inline !== true || (secret ?? options.dataKey) !== undefined)
         return await putAny(source, options)
       const read = await readIfInlinable(source, inlineLimit(shell))

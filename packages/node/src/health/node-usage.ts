@@ -30,7 +30,7 @@ function storedHere({ store }: NodeUsageDeps): { bytes: number; savedBytes: numb
 }
 
 /** Leaves out the silent nodes. */
-export async function storedTotals(shell: NodeUsageDeps): Promise<NonNullable<UsageReport['stored']>> {
+export async function storedTotals(shell: NodeUsageDeps): Promise<UsageReport['stored']> {
   const { answers } = await queryNodes(shell, STORED, {})
   const totals = { nodes: 1 + answers.size, ...storedHere(shell) }
   for (const { bytes, savedBytes } of answers.values()) {

@@ -27,7 +27,7 @@ const [NAME_DIGITS, SIZE_DIGITS] = [8, 14]
 export async function usageOf(
   shell: UsageDeps,
   { onProgress, signal }: WorkOptions = {}
-): Promise<UsageReport> {
+): Promise<Omit<UsageReport, 'stored'>> {
   const listed = (await listOwnRecords(shell)).names.filter(({ kind }) => kind !== 'claim-group')
   const refs = sorted(listed.map(({ record }) => recordView(shell, record)))
   const names = refs.map((ref) => newUsage(ref))

@@ -1,6 +1,6 @@
 /**
  * Writes with a token that may only add to a bucket. Each carries the precondition that its key is free, so
- * the commit itself refuses an overwrite, also on a leader of an earlier release and when two uploads race.
+ * the commit itself refuses an overwrite, also when two uploads race.
  */
 import { dagBlocks, type GetBlock, pathClashOf, stat, viewOfSnapshot } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -50,10 +50,7 @@ export async function addObject(buckets: Buckets, bucket: string, change: Change
   }
 }
 
-/**
- * The commit refuses a clash too, also between uploads that race. This check gives the reason, and covers a
- * leader of 0.5.0 or earlier.
- */
+/** The commit refuses a clash too, also between uploads that race. This check gives the reason. */
 async function refuseHiding(buckets: Buckets, bucket: string, key: string): Promise<void> {
   const snapshot = await buckets.snapshot(bucket).catch((error: unknown) => {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error

@@ -1,22 +1,12 @@
 /** Routes of names, which the API calls refs. */
 import { parseCid } from '@cairn/blocks'
-import {
-  CairnError,
-  fromHex,
-  HISTORY_MAX,
-  METADATA_MAX,
-  omitUndefined,
-  type PeerId,
-  REF_BYTES_MAX
-} from '@cairn/core'
+import { CairnError, fromHex, HISTORY_MAX, METADATA_MAX, type PeerId, REF_BYTES_MAX } from '@cairn/core'
 import * as z from 'zod'
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/index.ts'
-import { blocksIn } from '../blocks/small-car.ts'
 import { parseOwner } from './owner.ts'
 import { mayRead } from './read-scope.ts'
-import { BODY_BYTES_MAX, type NodeContext, route } from './route.ts'
+import { type NodeContext, route } from './route.ts'
 import {
-  ACK,
   atMs,
   CID_TEXT,
   COUNT,
@@ -30,10 +20,6 @@ import {
   shapeOf,
   text
 } from './schemas.ts'
-import { outcome } from './uploads.ts'
-
-/** Limit on the CAR sent with a new name, in hexadecimal digits: twice what clients send, plus framing. */
-const CAR_CHARS_MAX = 256 * 1024
 
 /** A state has a root and a digest record. */
 const CHECKED_ROOTS_MAX = 2
@@ -141,22 +127,12 @@ export const NAME_ROUTES = [
   route('set-ref', 'POST /v1/refs/:owner/:name', {
     summary: 'Points a name to a root; `same` leaves the root, null removes the name.',
     scopes: ['name'],
-    body: UPDATE.extend({
-      car: HEX.max(CAR_CHARS_MAX)
-        .exactOptional()
-        .describe('for a new name: a CAR of all its blocks, in hexadecimal'),
-      ack: ACK.describe('the receipts to wait for')
-    }),
-    bodyBytesMax: CAR_CHARS_MAX + BODY_BYTES_MAX,
-    response: refUpdate.extend({
-      stored: outcome.optional().describe('result of storing the blocks sent with a new name')
-    }),
-    async run({ node, params, body: { car, ack, ...update }, principal, work }) {
+    body: UPDATE,
+    response: refUpdate,
+    async run({ node, params, body, principal, work }) {
       const { owner, name } = refIn(params, node)
-      const blocks = car === undefined ? undefined : await blocksIn(fromHex(car))
-      const brought = blocks && { blocks, ...omitUndefined({ ack }) }
       const restricted = principal?.may.includes('all') !== true
-      return node.refs.set(name, toRefRequest(update), owner, { ...work, brought, restricted })
+      return node.refs.set(name, toRefRequest(body), owner, { ...work, restricted })
     }
   }),
   route('draft-ref', 'POST /v1/refs/:owner/:name/draft', {

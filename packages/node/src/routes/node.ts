@@ -19,7 +19,7 @@ import {
   usage
 } from './schemas.ts'
 
-/** The API's version; a client refuses another. */
+/** The API's version. A client reads directly only from holders that have its node's. */
 export const API_VERSION = 1
 
 const DISK_PATH = z.string().min(1).max(PATH_BYTES_MAX)
@@ -42,7 +42,7 @@ const lending = shapeOf<LendingStatus>()(
     capacity: number,
     sentInHour: number,
     sentInDay: number,
-    sentInMonth: number.optional(),
+    sentInMonth: number,
     hourBytes: number.optional(),
     dayBytes: number.optional(),
     monthBytes: number.optional(),
@@ -102,8 +102,8 @@ export const NODE_ROUTES = [
         replicas: number,
         owner: peer.optional(),
         personal: flag.optional(),
-        compression: flag.optional(),
-        minCopies: MIN_COPIES.optional(),
+        compression: flag,
+        minCopies: MIN_COPIES,
         rules: z.record(z.string(), number).optional(),
         siblings: z.array(peer).optional()
       }),

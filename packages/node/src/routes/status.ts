@@ -92,7 +92,7 @@ const status = shapeOf<NodeStatus>()(
     alive: number,
     members: number,
     usage,
-    disks: z.array(disk).optional(),
+    disks: z.array(disk),
     scrub: z.object({
       bytesPerSecond: number,
       oldestMs: atMs,
@@ -106,15 +106,13 @@ const status = shapeOf<NodeStatus>()(
       healed: number,
       latest: z.array(z.object({ cid, foundMs: atMs, healedMs: atMs.optional(), besides: flag.optional() }))
     }),
-    connection: z
-      .object({
-        type: z.enum(['direct', 'relayed', 'outbound', 'unknown']),
-        relays: z.array(peer),
-        message: text,
-        warning: text.optional(),
-        onlyRelay: peer.optional()
-      })
-      .optional(),
+    connection: z.object({
+      type: z.enum(['direct', 'relayed', 'outbound', 'unknown']),
+      relays: z.array(peer),
+      message: text,
+      warning: text.optional(),
+      onlyRelay: peer.optional()
+    }),
     forecast: z.object(forecast).optional(),
     leaseMs: number.optional(),
     clockProblem: clockProblem.optional(),
@@ -168,9 +166,9 @@ const report = shapeOf<UsageReport>()(
     ),
     blocks: number,
     bytes: number,
-    logicalBytes: number.optional(),
-    stored: z.object({ nodes: number, bytes: number, savedBytes: number }).optional(),
-    garbage: z.object({ blocks: number, bytes: number }).optional(),
+    logicalBytes: number,
+    stored: z.object({ nodes: number, bytes: number, savedBytes: number }),
+    garbage: z.object({ blocks: number, bytes: number }),
     people
   })
 )

@@ -58,7 +58,7 @@ export const uploadOutcome = outcome.extend({
 })
 
 export function withCompressionOffer({ network }: Pick<CairnNode, 'network'>, result: Outcome) {
-  return network.compression === true ? { ...result, acceptsCompressed: true } : result
+  return network.compression ? { ...result, acceptsCompressed: true } : result
 }
 
 export const UPLOAD_ROUTES = [

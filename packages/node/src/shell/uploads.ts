@@ -73,10 +73,8 @@ export interface Pending extends Pick<PutBlock, 'compressed' | 'isFinal'> {
 /** The blocks that a new root adds to the previous one, so that a small change to a large tree is cheap. */
 export interface Added extends WriteMode {
   readonly root: CID
-  /** The previous root. Undefined if `blocks` is everything below `trees`. */
+  /** The previous root. Undefined if `blocks` is everything below `root`. */
   readonly before?: CID
-  /** Further trees that the name retains, whose blocks are all included. */
-  readonly trees?: readonly CID[]
   /** Blocks that are not stored yet include their bytes. */
   readonly blocks: readonly Pending[]
   /** The root also adds blocks that are stored already and are not listed. */
@@ -85,6 +83,4 @@ export interface Added extends WriteMode {
   readonly claimedAt?: number | undefined
   /** The acknowledgements required before the vote. A majority by default. */
   readonly ack?: Ack | undefined
-  /** Called with the outcome once the blocks are stored. */
-  readonly onStored?: (outcome: Outcome) => void
 }

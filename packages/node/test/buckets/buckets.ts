@@ -174,7 +174,7 @@ buckets(
         md5,
         bytes = new Uint8Array()
       } = await node.files.put(textOf(`of ${node.name}`), {
-        carried: true
+        inline: true
       })
       blocks.push({ cid, bytes })
       const object = { cid, size, etag: Buffer.from(md5).toString('hex'), modifiedMs: 1 }

@@ -147,7 +147,7 @@ expiry(
   'of two simultaneous passes one runs, and the next continues where it ran out of time',
   withNode(async (node) => {
     const { pass, put } = await bucketOn(node, rules({ tags: { tmp: '' }, expireDays: 1 }))
-    assert.is(await node.buckets.isKnownPlain?.('b'), false, 'the ref has the mark')
+    assert.is((await node.buckets.knownPlain?.('b'))?.hasLifecycle, true, 'the ref has the mark')
     for (const key of ['a', 'z']) await put(key, 0, { tags: { tmp: '' } })
     const { tags: _, ...object } = (await node.buckets.get('b', 'a'))!
     await node.buckets.change(

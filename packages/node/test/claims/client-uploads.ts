@@ -27,7 +27,7 @@ const ALONE = { create: { open: false, replicas: 1 } }
 const SECRET = new Uint8Array(32).fill(1)
 const FOLDERS = 100
 
-/** More than fits one request that creates a name. One file occurs in every folder. */
+/** One file occurs in every folder. */
 function filesOf(seed: string, changed = '') {
   return Array.from({ length: FOLDERS }, (_, i) => [
     { path: `${i}/own`, content: `${seed} ${i} ${i === 7 ? changed : ''}`.padEnd(1_000) },

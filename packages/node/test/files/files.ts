@@ -42,7 +42,7 @@ files('a file put on one node is read on another: whole, by range and joined', (
   withThree(async (nodes) => {
     const large = bytesOf(1, 9 * 1024 * 1024 + 5)
     const beside = createHash('sha256')
-    const put = await nodes.at(0).files.put(pieces(large), { beside: async (part) => beside.update(part) })
+    const put = await nodes.at(0).files.put(pieces(large), { onChunk: async (part) => beside.update(part) })
     assert.is(put.size, large.length)
     assert.equal(beside.digest(), createHash('sha256').update(large).digest(), 'each byte once, in order')
     assert.equal(Buffer.from(put.md5), createHash('md5').update(large).digest())

@@ -2,7 +2,13 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { warningsOf } from '../../src/text/warnings.ts'
 
-const shown = (reason: string, fields = {}) => warningsOf({ verdict: 'healthy', reason, ...fields })
+const shown = (reason: string, fields = {}) =>
+  warningsOf({
+    verdict: 'healthy',
+    reason,
+    connection: { type: 'direct', relays: [], message: '' },
+    ...fields
+  })
 
 test('the reservations of a healthy network are warnings, but sleepers and new blocks are not', () => {
   assert.equal(shown('every block has 3 copies; some changed a moment ago and are being compared'), [])

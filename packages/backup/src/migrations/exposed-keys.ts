@@ -1,12 +1,11 @@
 /** Warning for earlier states with the keys of a data directory, which releases up to 0.5.1 stored. */
 import { realpath } from 'node:fs/promises'
-import { resolvePath } from '@cairn/blocks'
+import { type GetBlock, resolvePath } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
 import { rootsKept } from '@cairn/client/internal'
 import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { pathBelow } from '../files/sources.ts'
-import { blocksOf } from './dag.ts'
 
 /** The most states that the warning lists, and the most data directories that it searches for. */
 const LISTED_MAX = 10
@@ -43,7 +42,7 @@ export async function warnOfExposedKeys(
   const directories = [...new Set(paths.flatMap((path) => path?.join('/') ?? []))].slice(0, DIRECTORIES_MAX)
   if (directories.length === 0) return
   const client = await context.client()
-  const getBlock = blocksOf(client, signal)
+  const getBlock: GetBlock = (cid) => client.getBlock(cid, { signal, decrypt: true })
   const [readable, encrypted, unknown] = [new Set<string>(), new Set<string>(), new Set<string>()]
   const search = async (state: State): Promise<void> => {
     for (const directory of directories) {

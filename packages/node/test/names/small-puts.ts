@@ -1,18 +1,14 @@
-// limit: 120 s
-import { cidOf, fileBlocks } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { CairnNode } from '../../src/api/node.ts'
 import { eventually, type Nodes, openNodes, uploadJournalsOf } from '../support/nodes.ts'
-import { codeOf } from '../support/peers.ts'
 import { scoped } from '../support/scope.ts'
 
 const config = { collectGraceMs: 0, collectIntervalMs: 200 }
 const alone = async (): Promise<Nodes> => openNodes(1, { create: { open: false, replicas: 1 }, config })
 
-const brought = suite('names with inlined content')
+const puts = suite('small puts under a name')
 
-brought(
+puts(
   'a small put under a new name is claimed by the name alone, and collected with it',
   scoped(async (use) => {
     const net = use(await alone())
@@ -35,8 +31,8 @@ brought(
   })
 )
 
-brought(
-  'an existing name is replaced by the ordinary path, also with the same content',
+puts(
+  'an existing name is replaced, also with the same content',
   scoped(async (use) => {
     const net = use(await alone())
     const { client } = net.at(0)
@@ -51,40 +47,7 @@ brought(
   })
 )
 
-/** Sends some blocks of a multi-block file with its new name, and returns the outcome. */
-async function bring(node: CairnNode, name: string, count?: number): Promise<string> {
-  const writing = fileBlocks([new Uint8Array(3 * 1024 * 1024).fill(7), Uint8Array.of(1)])
-  const blocks = []
-  let next = await writing.next()
-  for (; next.done !== true; next = await writing.next())
-    blocks.push({ ...next.value, verified: true as const })
-  const update = { root: next.value.cid }
-  return codeOf(
-    node.refs.set(name, update, node.network.owner, { brought: { blocks: blocks.slice(0, count) } })
-  )
-}
-
-brought(
-  'an incomplete tree and an existing name are refused before anything is stored',
-  scoped(async (use) => {
-    const net = use(await alone())
-    const node = net.at(0)
-    assert.is(await bring(node, 'film', 1), 'BAD_REQUEST')
-    assert.is(node.stored().blocks, 0)
-    assert.is(await node.refs.get({ owner: node.network.owner ?? node.id, name: 'film' }), undefined)
-    assert.is(await bring(node, 'film'), 'resolved')
-    const { blocks } = node.stored()
-    assert.ok(blocks > 1)
-    const other = { cid: cidOf(Uint8Array.of(9)), bytes: Uint8Array.of(9), verified: true as const }
-    const requested = node.refs.set('film', { root: other.cid }, node.network.owner, {
-      brought: { blocks: [other] }
-    })
-    assert.is(await codeOf(requested), 'REF_STALE')
-    assert.is(node.stored().blocks, blocks)
-  })
-)
-
-brought(
+puts(
   'a name under the node key, as older versions created them, takes precedence',
   scoped(async (use) => {
     const net = use(await alone())
@@ -96,4 +59,4 @@ brought(
   })
 )
 
-brought.run()
+puts.run()
