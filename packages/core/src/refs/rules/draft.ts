@@ -194,7 +194,7 @@ function historyOf(before: RefRecord | undefined, predecessors: readonly RefReco
 
 function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): Draft {
   const known = [...entry.rivals, ...(entry.best === undefined ? [] : [entry.best])]
-  const before = entry.best?.record ?? entry.rivals.at(-1)?.record
+  const before = entry.best?.record ?? proposalToRecover(entry)
   if (before === undefined) return { type: 'absent' }
   const epoch = known.reduce((max, { record }) => Math.max(max, record.epoch), 0) + 1
   const sequence = before.sequence + 1
@@ -205,6 +205,14 @@ function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): D
   const body = bodyOf(want, context, { before: { ...before, metadata }, predecessors: [before], sequence })
   // The recovery builds on `before`. Any other committed record from this sequence on is a fork.
   return { type: 'draft', body: { ...body, epoch, since: sequence, voters: [body.electorate] }, chain: known }
+}
+
+/** The latest proposal. A creation goes before its own withdrawal, so that a recovery keeps the data. */
+function proposalToRecover({ rivals }: RefEntry): RefRecord | undefined {
+  const last = rivals.at(-1)?.record
+  if (last === undefined) return undefined
+  const isCreation = ({ record }: KnownRef) => record.root !== undefined && compareRefs(record, last) === 0
+  return rivals.findLast(isCreation)?.record ?? last
 }
 
 /** The ancestors that a voter needs to validate a record, back to a committed one. */
