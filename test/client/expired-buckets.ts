@@ -4,7 +4,6 @@
 import { randomBytes } from 'node:crypto'
 import { cidOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
-import { DEFAULT_ENCRYPTION_MARK } from '@cairn/core'
 import { createNode } from '@cairn/node'
 import type { CID } from 'multiformats/cid'
 import { test } from 'uvu'
@@ -58,11 +57,11 @@ test('a bucket with a lifetime gets the mark of its default encryption without a
     await buckets.create('old')
     await buckets.updateSettings('old', () => ({ defaultEncryption: 'AES256' }))
     // As release 0.6.0 has left it.
-    const { [DEFAULT_ENCRYPTION_MARK]: _, ...metadata } = (await client.refs.get('old')).metadata
+    const { 'bucket.sse': _, ...metadata } = (await client.refs.get('old')).metadata
     await refs.set('old', { root: 'same', metadata, lifetimeMs: 3_600_000 }, node.network.owner)
-    const isMarked = async () => DEFAULT_ENCRYPTION_MARK in (await client.refs.get('old')).metadata
-    assert.not.ok(await isMarked())
-    await until(isMarked)
+    const isGuardedBucket = async () => '' in (await client.refs.get('old')).metadata
+    assert.not.ok(await isGuardedBucket())
+    await until(isGuardedBucket)
     await client.refs.set('old', 'same', { lifetimeMs: 1_000 })
     await until(async () => (await buckets.list()).length === 0)
     await buckets.create('old')

@@ -2,7 +2,6 @@
 // beside others
 // limit: 180 s
 import { type Bucket, type Client, createClient, type Fetch, type KeyChange, newSeed } from '@cairn/client'
-import { LOG_MARK } from '@cairn/core'
 import { type CairnNode, createNode } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -96,7 +95,10 @@ watching(
     assert.is((await take(keys.length)).length, known.size)
 
     await node.buckets.change('album', [{ key: '1500', object: { ...object, modifiedMs: 2 } }])
-    assert.ok(LOG_MARK in (await node.client.refs.get('album')).metadata, 'the write is an entry of a log')
+    assert.ok(
+      'bucket.log' in (await node.client.refs.get('album')).metadata,
+      'the write is an entry of a log'
+    )
     line.blocksRead = 0
     assert.equal(await take(1), ['+1500'])
     assert.ok(line.blocksRead > 0 && line.blocksRead < 10, `${line.blocksRead} blocks were read`)

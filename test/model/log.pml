@@ -18,7 +18,7 @@
 #define LATER (WRITES + 1)
 #define ALL (BIT(MEMBERS) - 1)
 
-/* The latest record. One that is OPENING is committed but not final. `folded` is in its mark. */
+/* The latest record. One that is OPENING is committed but not final. `folded` is in its header. */
 mtype = { OPENING, OPEN, CLOSED };
 mtype record = OPENING;
 byte root = 1, folded = 1;
@@ -166,7 +166,7 @@ active proctype log() {
        FI;
        checkpoint = 0
      }
-  /* A change of voters passes the mark on. */
+  /* A change of voters passes the header on. */
   :: d_step { record == OPEN -> isOutdated = true; outdateClosing() }
 
   :: d_step {
@@ -175,7 +175,7 @@ active proctype log() {
        WITNESS(minority_entry_dropped, longest < sent && SYNCED > 0);
        WITNESS(closed_without_leader, !HAS(sealed, 0));
        WITNESS(closed_after_restore, (answered & restored) != 0);
-       /* The entries after the mark's extend the root only if no write lies between them. */
+       /* The entries after the header's extend the root only if no write lies between them. */
        IF root == folded THEN root = MAX(root, longest) FI;
        endLog()
      }

@@ -11,7 +11,7 @@ import { serveS3 } from '@cairn/gateway'
 import { type Buckets, type Counters, INLINE_FILE_BYTES_MAX } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { markAt } from '../../packages/node/test/support/bucket-log.ts'
+import { headerAt } from '../../packages/node/test/support/bucket-log.ts'
 import { costOf, countsDuring } from '../../packages/node/test/support/cost.ts'
 import { bytesHashedDuring } from '../../packages/node/test/support/hashed-bytes.ts'
 import { eventually, openNodes, shellOf } from '../../packages/node/test/support/nodes.ts'
@@ -113,7 +113,7 @@ test(
     const total = (name: keyof Counters) => counts.reduce((sum, one) => sum + one[name], 0)
     const isMinimal = async () => {
       counts = await countsDuring(nodes, prepare(INLINE_FILE_BYTES_MAX + 1))
-      const requests = 2 + (markAt(at(0))?.members[0] === at(0).id ? 0 : 1) + 2
+      const requests = 2 + (headerAt(at(0))?.members[0] === at(0).id ? 0 : 1) + 2
       const wasted = total('signaturesMade') + total('signaturesVerified') + total('blocksRead')
       return wasted === 0 && total('requestsSent') === requests && counts.every(({ syncs }) => syncs <= 2)
     }

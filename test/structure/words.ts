@@ -85,6 +85,25 @@ function violations(path: string, text: string): string[] {
   })
 }
 
+/** The terms of garbage collection (docs/start/concepts.md), with the files that may use them. */
+const RESERVED = [
+  { word: /(?:^|_)(?:sweeps?|swept|sweeping)(?:_|$)/, files: /\/gc\/|\/fsck\/|\/sweep-file\.ts$/ },
+  { word: /(?:^|_)mark(?:ed)?(?:_|$)/, files: /\/gc\/|\/fsck\/|\/simulator\/src\/experiments\// }
+]
+/** The wiring of the mark and the sweep, and an option of Node's streams. */
+const RESERVED_ELSEWHERE = /^(?:startSweeps|highWaterMark\w*)$/
+
+function misusedTerms(path: string, text: string): string[] {
+  const { code } = read(text)
+  return [...code.matchAll(/[A-Za-z_]\w*/g)].flatMap(({ 0: identifier, index }) => {
+    const parts = identifier.replace(/([a-z\d])([A-Z])/g, '$1_$2').toLowerCase()
+    const isMisused = RESERVED.some(({ word, files }) => word.test(parts) && !files.test(path))
+    return isMisused && !RESERVED_ELSEWHERE.test(identifier)
+      ? `${path}:${lineAt(code, index)} ${identifier}`
+      : []
+  })
+}
+
 const words = suite('words')
 
 words('the check finds retired words in identifiers only', () => {
@@ -101,6 +120,15 @@ words('no identifier in the source has a retired word', () => {
   none(
     sources.flatMap((path) => violations(path, textOf(path))),
     'these identifiers need a standard term'
+  )
+})
+
+words('only garbage collection has a mark and a sweep', () => {
+  assert.is(misusedTerms('packages/core/src/refs/x.ts', 'PIN_MARK + sweepLogs(remark)').length, 2)
+  const sources = filesBelow('packages', '.ts').filter((path) => /^packages\/\w+\/src\/(?!index)/.test(path))
+  none(
+    sources.flatMap((path) => misusedTerms(path, textOf(path))),
+    'use field, flag or counter for a mark, and pass, scan or expiry for a sweep'
   )
 })
 

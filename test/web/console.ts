@@ -2,7 +2,7 @@
 // beside others
 /** The web UI as a file manager and as an admin console, at desktop and phone size. */
 import { type Client, createClient, phraseOf } from '@cairn/client'
-import { BACKUP_REPORT, encodeBackupReport } from '@cairn/core'
+import { encodeField } from '@cairn/core'
 import type { Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -202,13 +202,14 @@ for (const screen of ['desktop', 'phone'] as const) {
         const { cid: later } = await client.putDir([{ path: 'later.txt', content: 'x' }], {
           ref: { name: 'laptop' }
         })
-        const report = encodeBackupReport(later, {
+        const report = encodeField('backupReport', {
+          root: `${later}`,
           atMs: Date.now(),
           unread: 2,
           hidden: 3,
           allowShrink: false
         })
-        await client.refs.set('laptop', later, { metadata: { [BACKUP_REPORT]: report } })
+        await client.refs.set('laptop', later, { metadata: { backup: report } })
         const flow = async (page: Page): Promise<void> => {
           await page.getByText('A backup needs attention').first().waitFor()
           await goTo(page, 'Buckets')

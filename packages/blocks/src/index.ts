@@ -49,7 +49,7 @@ export { pathClashOf } from './bucket/path-clash.ts'
 export { leftOut } from './bucket/paths.ts'
 export { type MemoryTable, memoryTableOf, snapshotWith } from './bucket/pending.ts'
 export { type Condition, type Settled, settle } from './bucket/preconditions.ts'
-export { refMarksOf, rulesMarkOf, SETTINGS_MARK, withMarks } from './bucket/protection.ts'
+export { bucketRulesOf, refFieldsOf } from './bucket/protection.ts'
 export { describeKeys, type KeyRange, type UnreadablePart } from './bucket/range.ts'
 export {
   listedEntries,

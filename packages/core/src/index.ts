@@ -82,7 +82,7 @@ export { type BatchReply, noSuchBucket, type WriteBatch } from './buckets/batch.
 export { isBucketName } from './buckets/bucket-name.ts'
 export { type ClientWriter, createClientWriter } from './buckets/client-writer.ts'
 export { compareAndSwap, isSwapConflict } from './buckets/compare-and-swap.ts'
-export { DEDUP_KEY, type RefVersion } from './buckets/dedup.ts'
+export type { RefVersion } from './buckets/dedup.ts'
 export { distancesOf } from './buckets/distances.ts'
 export type { BatchTransport } from './buckets/forwarding.ts'
 export { type Edit, lastEdit, withEdit } from './buckets/last-edit.ts'
@@ -231,7 +231,7 @@ export type {
 export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
 export { isSupportedVersion, OLDEST_RELEASE, releaseOf, versionToGossip } from './membership/version.ts'
-export { INLINE_MARK, isInline } from './migrations/inline-records.ts'
+export { isInline } from './migrations/inline-records.ts'
 export {
   type KeptMirror,
   MIRROR_LAG_MS,
@@ -272,31 +272,19 @@ export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
 export { bestRef, knownEntry, type RefOptions, reconfigurationOf } from './refs/refs.ts'
 export {
-  ACCEPTED_MARK,
-  acceptanceMarks,
+  acceptanceFields,
   areLossesAccepted,
-  type LostBlocks,
   NO_LOST_BLOCKS,
   withLostBlock
 } from './refs/rules/accepted-losses.ts'
 export { isAutomaticPin } from './refs/rules/automatic-pins.ts'
-export {
-  BACKUP_REPORT,
-  BACKUP_SETTINGS,
-  backupReportOf,
-  encodeBackupReport,
-  incompleteBackups
-} from './refs/rules/backup-report.ts'
+export { BACKUP_SETTINGS, backupReportOf, incompleteBackups } from './refs/rules/backup-report.ts'
 export { START_BYTES } from './refs/rules/ballot.ts'
 export {
-  COUNTED_MARK,
   checkRestrictedUpdate,
   guardRefUpdate,
-  isMarked,
-  PLAIN_MARK,
-  RULES_MARK,
-  type RulesMark,
-  withBucketMarks,
+  isGuardedBucket,
+  withBucketFields,
   writtenByNodesOnly
 } from './refs/rules/bucket-guard.ts'
 export {
@@ -311,8 +299,6 @@ export {
   claimsToAbandon,
   claimsToEnd,
   claimsToMake,
-  DAMAGE_ACCEPTED,
-  DAMAGED_MARK,
   digestRoots,
   droppedDigests,
   forkClaimsToMake,
@@ -343,11 +329,7 @@ export type { Draft, RefUpdateOptions, RefWant } from './refs/rules/draft.ts'
 export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
 export { type KnownRef, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
-export {
-  DEFAULT_ENCRYPTION_MARK,
-  ENCRYPTED_MARK,
-  expiredEncryption
-} from './refs/rules/expired-encryption.ts'
+export { expiredEncryption } from './refs/rules/expired-encryption.ts'
 export {
   type Availability,
   availabilityOf,
@@ -363,6 +345,17 @@ export {
   observeRecord,
   reviewFallbacks
 } from './refs/rules/fallbacks.ts'
+export { FIELD_CODECS } from './refs/rules/field-codecs.ts'
+export type {
+  BackupReport,
+  BucketRules,
+  CopiesProof,
+  FieldChanges,
+  FieldName,
+  LogHeader,
+  LostBlocks,
+  PutField
+} from './refs/rules/fields.ts'
 export { isFinal } from './refs/rules/finality.ts'
 export {
   type ForkState,
@@ -370,12 +363,7 @@ export {
   forkStatesToRetain,
   parseForkLabel
 } from './refs/rules/fork-retention.ts'
-export {
-  checkInternalForksRetained,
-  RESOLVED_FORKS,
-  resolvesOtherForks,
-  resolvingForks
-} from './refs/rules/forks.ts'
+export { checkInternalForksRetained, resolvesOtherForks, resolvingForks } from './refs/rules/forks.ts'
 export {
   collectionHorizon,
   directClaimSequence,
@@ -388,8 +376,26 @@ export {
   withTrailingHorizon
 } from './refs/rules/horizon.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
-export { LOG_MARK, type LogMark, leavesLogIntact, logMarkOf } from './refs/rules/log-mark.ts'
+export {
+  encodeField,
+  encodeFields,
+  fieldKey,
+  fieldOf,
+  hasField,
+  haveSameFields,
+  includesFields,
+  isFieldKey,
+  type Metadata,
+  type MetadataByKey,
+  metadataByKey,
+  metadataEntries,
+  onlyFields,
+  withFields,
+  withLeadingFields,
+  withoutFields
+} from './refs/rules/metadata.ts'
 export * from './refs/rules/name.ts'
+export { leavesLogIntact } from './refs/rules/open-log.ts'
 export {
   adoptedUploads,
   changeByPut,
@@ -400,13 +406,13 @@ export {
   groupOfPin,
   hasOnlyGroupClaims,
   hasPastClaims,
-  PIN_CLAIM_KEYS,
+  PIN_CLAIM_FIELDS,
   type PinNow,
   sameClaims,
   UPLOAD_LIVE,
   UPLOAD_TOMBSTONE_SEQUENCE
 } from './refs/rules/pin-claims.ts'
-export { mergePuts, PUTS_KEY } from './refs/rules/pin-puts.ts'
+export { mergePuts, putsOf } from './refs/rules/pin-puts.ts'
 export { LINEAGE_PREFIX, promotedBody, soleVoterOf } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export {
@@ -415,11 +421,9 @@ export {
   ELECTORATE_MIN,
   encodeRefBody,
   HISTORY_MAX,
-  hasPinMark,
   isAcknowledged,
   METADATA_MAX,
   majorityOf,
-  PIN_MARK,
   REF_BYTES_MAX,
   type RefBody,
   type RefMetadata,
@@ -437,10 +441,8 @@ export {
 } from './refs/rules/record.ts'
 export { mayCreateName, recreatedBody } from './refs/rules/recreation.ts'
 export {
-  BUCKET_CREATED,
   declinesRetention,
   isReplacedVersion,
-  REPLACED_MARK,
   REPLACED_RETENTION_MS,
   replacedVersionLabel,
   replacedVersionName,
@@ -453,14 +455,8 @@ export {
   needsSecondUpdate
 } from './refs/rules/replica-change.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
-export { SET_BACK_MARK, setBackMarkOf } from './refs/rules/set-back.ts'
-export {
-  isRemovedByFork,
-  isRestated,
-  isUnseenPut,
-  RESTATED_MARK,
-  restating
-} from './refs/rules/stale-pins.ts'
+export { setBackOf } from './refs/rules/set-back.ts'
+export { isRemovedByFork, isRestated, isUnseenPut, restating } from './refs/rules/stale-pins.ts'
 export {
   DIRECTORY_NAME,
   INVITE_NAME_PREFIX,

@@ -7,10 +7,9 @@ import { trashEntryOf } from '@cairn/blocks'
 import {
   createRefWorklist,
   forkPinTerms,
-  hasPinMark,
+  hasField,
   type InternalRefKind,
   internalRefKind,
-  PIN_MARK,
   refsToVisit,
   resolvingForks,
   toRefName
@@ -56,7 +55,7 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
       if (entry.forks.length === 0) forked.ids.delete(entry.id)
       const record = entry.forks.length > 0 ? entry.best?.record : undefined
       if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) return
-      const kind = hasPinMark(record.metadata) ? 'pin' : internalRefKind(record.name)
+      const kind = hasField(record.metadata, 'pin') ? 'pin' : internalRefKind(record.name)
       if (kind !== undefined) await shell.during(merges[kind](record.name))
     })
   return runPeriodically(SCAN_MS, scan, (error) =>
@@ -86,7 +85,7 @@ async function merge(
   for (const { root, ...fork } of forks) if (root !== undefined) await add?.({ ...fork, root }, before)
   const ref = (await latest(shell, name)) ?? before
   const metadata = resolvingForks(
-    PIN_MARK in ref.metadata ? withPutsOfForks(ref, forks) : ref.metadata,
+    hasField(ref.metadata, 'pin') ? withPutsOfForks(ref, forks) : ref.metadata,
     forks
   )
   await swap(shell, ref, { root: ref.root && 'same', metadata })

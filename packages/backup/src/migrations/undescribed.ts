@@ -16,14 +16,14 @@ type Metadata = Ref['metadata']
 /** The last characters of the CIDs of up to 64 incomplete states. */
 const INCOMPLETE = 'backup.incomplete'
 const SUFFIX_CHARS = 7
-const MARKS_MAX = 64
+const SUFFIXES_MAX = 64
 
-export function isMarkedIncomplete(root: NonNullable<Ref['root']>, metadata: Metadata | undefined): boolean {
+export function isListedIncomplete(root: NonNullable<Ref['root']>, metadata: Metadata | undefined): boolean {
   return metadata?.[INCOMPLETE]?.split(' ').includes(`${root}`.slice(-SUFFIX_CHARS)) === true
 }
 
-/** Marks the replacement of a marked state too. In a full list it takes the place of the original. */
-export function withInheritedMark(
+/** Lists the replacement of a listed state too. In a full list it takes the place of the original. */
+export function withIncompleteReplacement(
   metadata: Metadata,
   roots: Record<'original' | 'replacement', NonNullable<Ref['root']>>
 ): Metadata {
@@ -31,12 +31,12 @@ export function withInheritedMark(
     `${root}`.slice(-SUFFIX_CHARS)
   )
   const others =
-    metadata[INCOMPLETE]?.split(' ').filter((mark) => mark !== original && mark !== replacement) ?? []
-  return { ...metadata, [INCOMPLETE]: [...others, replacement, original].slice(0, MARKS_MAX).join(' ') }
+    metadata[INCOMPLETE]?.split(' ').filter((one) => one !== original && one !== replacement) ?? []
+  return { ...metadata, [INCOMPLETE]: [...others, replacement, original].slice(0, SUFFIXES_MAX).join(' ') }
 }
 
-/** The metadata entries that an update of the name must keep for `isMarkedIncomplete`. */
-export function incompleteMarksIn(metadata: Metadata | undefined): [string, string][] {
+/** The metadata entries that an update of the name must keep for `isListedIncomplete`. */
+export function incompleteListIn(metadata: Metadata | undefined): [string, string][] {
   return Object.entries(metadata ?? {}).filter(([key]) => key === INCOMPLETE)
 }
 

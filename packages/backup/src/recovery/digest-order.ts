@@ -2,7 +2,7 @@
 import { parseCid } from '@cairn/blocks'
 import type { Client, RefState } from '@cairn/client'
 import { rootsKept } from '@cairn/client/internal'
-import { isUnreadable } from '@cairn/core'
+import { fieldOf, isUnreadable, withFields, withoutFields } from '@cairn/core'
 
 type Metadata = Record<string, string>
 
@@ -14,11 +14,11 @@ export function digestsFor(
   now: Pick<RefState, 'root' | 'history' | 'keep' | 'metadata'>,
   root: NonNullable<RefState['root']>
 ): { metadata?: Metadata } {
-  const records = now.metadata.digests?.split(' ') ?? []
+  const records = [...(fieldOf(now.metadata, 'digests') ?? [])]
   const position = rootsKept(now).findIndex((retained) => retained.equals(root))
   if (position < 1 || position >= records.length) return {}
-  const digests = [...records.splice(position, 1), ...records].join(' ')
-  return { metadata: { ...now.metadata, digests } }
+  const digests = [...records.splice(position, 1), ...records]
+  return { metadata: withFields(now.metadata, { digests }) }
 }
 
 /**
@@ -33,14 +33,14 @@ export async function rollbackMetadata(
   const isLive = now.root !== undefined && !now.expired
   // A name that was removed or has expired passes nothing on by itself.
   const update = { ...(!isLive && { metadata: now.metadata }), ...digestsFor(now, root) }
-  const [current = ''] = update.metadata?.digests?.split(' ') ?? []
+  const [current] = fieldOf(update.metadata, 'digests') ?? []
   try {
-    if (current !== '') await client.getBlock(parseCid(current), { signal })
+    if (current !== undefined) await client.getBlock(parseCid(current), { signal })
     return { ...update, lacksDigests: false }
   } catch (error) {
     if (!isUnreadable(error)) throw error
   }
   // A live name goes on listing the record in its place, because its holders may only be offline.
-  const { digests: _released, ...withoutDigests } = now.metadata
+  const withoutDigests = withoutFields(now.metadata, 'digests')
   return { ...(!isLive && { metadata: withoutDigests }), lacksDigests: true }
 }

@@ -6,7 +6,7 @@
 import { parseCid, stat } from '@cairn/blocks'
 import type { Client, Damage } from '@cairn/client'
 import { rootsKept } from '@cairn/client/internal'
-import { CairnError, isUnreadable, SET_BACK_MARK, setBackMarkOf } from '@cairn/core'
+import { CairnError, isUnreadable, setBackOf, withFields, withoutFields } from '@cairn/core'
 import { blocksOf, find } from '../states/dag.ts'
 import { backupRef } from '../states/record.ts'
 import { statesOf } from '../states/states.ts'
@@ -50,16 +50,17 @@ export async function fallBack(
   if (earlier === undefined) return undefined
   const { root, state } = earlier
   // The digests of a state that the name does not keep have been released.
-  const { digests: _lost, ...withoutDigests } = now.metadata
+  const withoutDigests = withoutFields(now.metadata, 'digests')
   const isKept = rootsKept(now).some((one) => one.equals(root))
-  const metadata = { ...(isKept ? (digestsFor(now, root).metadata ?? now.metadata) : withoutDigests) }
-  if (now.epoch > 0) metadata[SET_BACK_MARK] = setBackMarkOf({ epoch: now.epoch, root: now.root.bytes })
+  const inherited = isKept ? (digestsFor(now, root).metadata ?? now.metadata) : withoutDigests
+  const setBack = setBackOf({ epoch: now.epoch, root: now.root.bytes })
+  const metadata = now.epoch > 0 ? withFields(inherited, { setBack }) : inherited
   const set = await client.refs
     .set(name, root, { ifSequence: now.sequence, metadata, signal })
     .catch((error: unknown) => {
       if (!isUnreadable(error)) throw error
     })
-  // This removes the name's mark of damage, unless it retains the lost state as an earlier one.
+  // This removes the name's damage flag, unless it retains the lost state as an earlier one.
   if (set !== undefined) await client.salvage(set, { ...options, signal })
   return { state, isSet: set !== undefined }
 }

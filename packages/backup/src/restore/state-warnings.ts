@@ -1,9 +1,9 @@
 /** Warnings after a backup state was read: it is incomplete, or its name is behind the latest state. */
 import { labelOfTitle, parseStateTitle } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
-import { BACKUP_REPORT, CairnError, operand, safe } from '@cairn/core'
+import { CairnError, hasField, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { isMarkedIncomplete } from '../migrations/undescribed.ts'
+import { isListedIncomplete } from '../migrations/undescribed.ts'
 import { incompleteText } from '../policy/messages.ts'
 import { descriptionOf } from '../states/descriptions.ts'
 import { backupOfPartialPath, partialOf } from '../states/partial.ts'
@@ -44,7 +44,7 @@ async function mayBeBackup({ signal, ...context }: Context, what: string): Promi
   const { ref } = await client.meant(what, { signal })
   return (
     ref !== undefined &&
-    BACKUP_REPORT in (await client.refs.get(ref.name, { owner: ref.owner, signal })).metadata
+    hasField((await client.refs.get(ref.name, { owner: ref.owner, signal })).metadata, 'backupReport')
   )
 }
 
@@ -113,7 +113,7 @@ async function warnIfIncomplete(
   ref: Ref | undefined
 ): Promise<void> {
   const { count = 0, paths = [] } = (await descriptionOf(context, name, root))?.unread ?? {}
-  if (count === 0 && !isMarkedIncomplete(root, ref?.metadata)) return
+  if (count === 0 && !isListedIncomplete(root, ref?.metadata)) return
   const text =
     count === 0
       ? `the backup ${safe(title)} is incomplete: some entries could not be read`

@@ -7,7 +7,7 @@ import { backupReportOf, CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { Skipped } from '../api/results.ts'
 import { commonParent, pathBelow } from '../files/sources.ts'
-import { isMarkedIncomplete } from '../migrations/undescribed.ts'
+import { isListedIncomplete } from '../migrations/undescribed.ts'
 import { incompleteText, shrunkText } from '../policy/messages.ts'
 import { isInFuture, shrunkFrom } from '../policy/retention.ts'
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
@@ -152,7 +152,7 @@ export async function listStates(context: Context, name: string) {
   const states = []
   const withFlags = async (state: BackupState) => {
     const { count = 0 } = (await descriptionIfReadable(context, name, state.root))?.unread ?? {}
-    const incomplete = count > 0 || isMarkedIncomplete(state.root, ref?.metadata)
+    const incomplete = count > 0 || isListedIncomplete(state.root, ref?.metadata)
     return { ...state, incomplete, lost: await isLost(state.root) }
   }
   for (let at = 0; at < sized.length; at += READS_AT_ONCE)

@@ -1,9 +1,9 @@
 /** What a rewrite changes in the name of its backup: the purged patterns, and the root. */
 import type { Ref } from '@cairn/client'
 import { putFacts, withPutOf } from '@cairn/client/internal'
-import { BACKUP_REPORT, omitUndefined } from '@cairn/core'
+import { onlyFields, withFields, withoutFields } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { withInheritedMark } from '../migrations/undescribed.ts'
+import { withIncompleteReplacement } from '../migrations/undescribed.ts'
 import type { BackupSettings } from '../policy/settings.ts'
 import { withPurged } from '../states/purge.ts'
 import { readBackupRecord, withChangedSettings } from '../states/record.ts'
@@ -22,10 +22,9 @@ export async function rememberPurged(job: Rewriting, lines: readonly string[]): 
   const { settings } = await readBackupRecord(ref.metadata, secret)
   const purged = withPurged(settings.purged, lines)
   const encrypt = await client.isEncrypted(root, { signal })
-  const { [BACKUP_REPORT]: report } = ref.metadata
   const metadata = {
     ...(await withRecord(context, ref, { root, encrypt, changes: { purged } })),
-    ...omitUndefined({ [BACKUP_REPORT]: report })
+    ...onlyFields(ref.metadata, 'backupReport')
   }
   await client.refs.set(backup.name, root, { metadata, ifSequence, signal })
   return (await readBackupRecord(metadata, secret)).settings.purged !== undefined
@@ -43,16 +42,14 @@ export async function replaceRoot(job: Rewriting, original: Root, staged: Staged
 }
 
 /** The metadata of a name whose tree is replaced. The old digest record lists the removed files. */
-export function withContentOf({ digests: _, ...metadata }: Ref['metadata'], staged: Staged): Ref['metadata'] {
+export function withContentOf(metadata: Ref['metadata'], staged: Staged): Ref['metadata'] {
   const size = (staged.ref && putFacts(staged.ref)?.bytes) ?? staged.size
-  return {
-    ...withPutOf(metadata, { cid: staged.cid, size }),
-    ...omitUndefined({ digests: staged.isEncrypted ? undefined : staged.digests?.toString() })
-  }
+  const digests = staged.isEncrypted || staged.digests === undefined ? undefined : [`${staged.digests}`]
+  return withFields(withPutOf(withoutFields(metadata, 'digests'), { cid: staged.cid, size }), { digests })
 }
 
 /** Only the name knows that a state without a description is incomplete. */
-export async function markIncomplete(
+export async function listIncomplete(
   { context: { signal }, client, backup }: Rewriting,
   roots: { original: Root; replacement: Root }
 ): Promise<void> {
@@ -63,7 +60,7 @@ export async function markIncomplete(
   } = await client.refs.get(backup.name, { latest: true, signal })
   if (root === undefined) return
   await client.refs.set(backup.name, root, {
-    metadata: withInheritedMark(metadata, roots),
+    metadata: withIncompleteReplacement(metadata, roots),
     ifSequence,
     signal
   })

@@ -48,7 +48,7 @@ export async function stage(job: Rewriting, tree: AffectedTree): Promise<Staged>
   const kept = await client.kept((ref ?? partial ?? backup).name, { signal, pin: states[0] })
   const staging = {
     name: backup.name + STAGING.suffix,
-    metadata: { [STAGING.mark]: '1' },
+    metadata: { [STAGING.flag]: '1' },
     hide: encrypt || backup.isEncrypted,
     replicas,
     keep: 0

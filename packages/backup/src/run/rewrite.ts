@@ -7,14 +7,14 @@
 import { labelOfTitle } from '@cairn/blocks'
 import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { isMarkedIncomplete } from '../migrations/undescribed.ts'
+import { isListedIncomplete } from '../migrations/undescribed.ts'
 import { type CopyComparison, compareCopies } from '../states/copies.ts'
 import { foreignPartialText, savePartial } from '../states/partial.ts'
 import { rivalBackup, rivalError } from '../states/rivals.ts'
 import { removeSideName } from '../states/side-names.ts'
 import { isDecrypted, removeState } from '../states/states.ts'
 import { publish } from './publish.ts'
-import { markIncomplete, rememberPurged, replaceRoot, withContentOf } from './rewrite-name.ts'
+import { listIncomplete, rememberPurged, replaceRoot, withContentOf } from './rewrite-name.ts'
 import {
   type AffectedTree,
   findAffected,
@@ -174,8 +174,8 @@ async function replace(job: Job, tree: AffectedTree): Promise<CopyComparison> {
   const staged = await stage(job, tree)
   const { cid: root, isEncrypted } = staged
   job.knownRoots.add(`${root}`)
-  if (isMarkedIncomplete(original, backup.ref?.metadata))
-    await markIncomplete(job, { original, replacement: root })
+  if (isListedIncomplete(original, backup.ref?.metadata))
+    await listIncomplete(job, { original, replacement: root })
   for (const state of states) {
     const { name: title, replicas, lifetimeMs } = state
     const terms = { name: labelOfTitle(title), hide: isDecrypted(state), replicas, lifetimeMs }

@@ -9,12 +9,12 @@ import type { GetBlock } from '@cairn/blocks'
 import { parseStateTitle } from '@cairn/blocks'
 import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
 import type { Client, Ref } from '@cairn/client'
-import { BACKUP_REPORT } from '@cairn/core'
+import { hasField } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
 import { excludingPaths, ignoringAsRecorded, type RecordedRules } from '../files/ignore-rules.ts'
 import { pathBelow } from '../files/sources.ts'
-import { isMarkedIncomplete, recordedSources } from '../migrations/undescribed.ts'
+import { isListedIncomplete, recordedSources } from '../migrations/undescribed.ts'
 import type { BackupSettings } from '../policy/settings.ts'
 import type { Found } from './dag.ts'
 import { readDescription, type StateDescription } from './description.ts'
@@ -68,9 +68,10 @@ export async function coverageOf(
     const hasUnknownGaps = isPartial || (omissions === undefined && unread.count > unread.paths.length)
     return { ...today, description, sources, part, hasHidden, hasUnknownGaps }
   }
-  if (ref === undefined || !(BACKUP_REPORT in ref.metadata) || record.isUnreadable === true) return undefined
+  if (ref === undefined || !hasField(ref.metadata, 'backupReport') || record.isUnreadable === true)
+    return undefined
   const sources = await recordedSources(root, record, getBlock)
-  const hasUnknownGaps = isMarkedIncomplete(root, ref.metadata)
+  const hasUnknownGaps = isListedIncomplete(root, ref.metadata)
   return { ...today, description, sources, part, hasHidden: false, hasUnknownGaps }
 }
 

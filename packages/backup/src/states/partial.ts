@@ -4,19 +4,17 @@
  * the backup. A name, unlike a pin, claims only what each update adds.
  */
 import type { Client, Ref } from '@cairn/client'
-import { CairnError, omitUndefined, operand, safe } from '@cairn/core'
+import { CairnError, fieldOf, omitUndefined, operand, safe, withFields } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { PARTIAL, removeSideName, sideNamesOf } from './side-names.ts'
 
-const { suffix: SUFFIX, mark: MARK } = PARTIAL
-/** The fields of a put's facts without its proof of copies, which only holds for the backup's own name. */
-const PUT_FIELDS = 4
+const { suffix: SUFFIX, flag: FLAG } = PARTIAL
 
 export const partialNameOf = (name: string): string => name + SUFFIX
 
 /** The name of the backup, if this ref is a partial state. */
 export function backupOfPartial({ name, root, metadata }: Ref): string | undefined {
-  const isPartial = root !== undefined && MARK in metadata && name.endsWith(SUFFIX)
+  const isPartial = root !== undefined && FLAG in metadata && name.endsWith(SUFFIX)
   return isPartial ? name.slice(0, -SUFFIX.length) : undefined
 }
 
@@ -44,18 +42,20 @@ export interface PartialTree {
 export async function savePartial(
   client: Client,
   name: string,
-  { root, metadata: { put, digests }, isEncrypted, replicas, replaces }: PartialTree,
+  { root, metadata: ofBackup, isEncrypted, replicas, replaces }: PartialTree,
   signal: AbortSignal
 ): Promise<void> {
   const { own, foreign, unrelated } = await sideNamesOf(client, { name, isEncrypted }, PARTIAL, signal)
   if (own.length === 0 && foreign.length + unrelated.length > 0)
     throw new CairnError('BAD_NAME', `the name ${safe(partialNameOf(name))} is in use`)
-  const [record] = isEncrypted ? [] : (digests?.split(' ') ?? [])
-  const metadata = {
-    [MARK]: '1',
-    ...(put && { put: put.split(' ').slice(0, PUT_FIELDS).join(' ') }),
-    ...(record && { digests: record })
+  const [record] = isEncrypted ? [] : (fieldOf(ofBackup, 'digests') ?? [])
+  const put = fieldOf(ofBackup, 'put')
+  // The proof of copies only holds for the backup's own name.
+  const fields = {
+    put: put && { ...put, proof: undefined },
+    digests: record === undefined ? undefined : [record]
   }
+  const metadata = withFields({ [FLAG]: '1' }, fields)
   const terms = { hide: isEncrypted, keep: 0, ...omitUndefined({ replicas, ifMatch: replaces?.toString() }) }
   await client.refs.set(partialNameOf(name), root, { ...terms, metadata, signal })
 }

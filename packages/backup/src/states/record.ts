@@ -6,8 +6,8 @@
 import { sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_RECORD, openBackupRecord } from '@cairn/client/internal'
-import { BACKUP_REPORT, BACKUP_SETTINGS, backupReportOf, encodeBackupReport, METADATA_MAX } from '@cairn/core'
-import { incompleteMarksIn } from '../migrations/undescribed.ts'
+import { BACKUP_SETTINGS, backupReportOf, encodeFields, fieldOf, isFieldKey, METADATA_MAX } from '@cairn/core'
+import { incompleteListIn } from '../migrations/undescribed.ts'
 import type { BackupRun, BackupSettings } from '../policy/settings.ts'
 
 type Metadata = Ref['metadata']
@@ -15,7 +15,7 @@ type Root = NonNullable<Ref['root']>
 
 /** The length limit of a metadata value. */
 const VALUE_CHARS_MAX = 512
-/** Metadata keys left free for the marks that nodes add. */
+/** Metadata keys left free for the fields that nodes add. */
 const FREE_KEYS = 2
 
 export interface BackupRecord extends Pick<BackupRun, 'interval'> {
@@ -47,9 +47,8 @@ export async function readBackupRecord(
 
 /** The root and the end of the last run that updated the name, whatever the name points to now. */
 export function lastRunOf({ metadata }: Ref): { root: string; atMs: number } | undefined {
-  const [, root = ''] = metadata[BACKUP_REPORT]?.split(' ') ?? []
-  const report = backupReportOf({ root, metadata })
-  return report && { root, atMs: report.atMs }
+  const report = fieldOf(metadata, 'backupReport')
+  return report && { root: report.root, atMs: report.atMs }
 }
 
 export interface RecordUpdate {
@@ -72,10 +71,14 @@ export async function withBackupRecord(
   const retention = before.isUnreadable === true ? undefined : run.defaultRetention
   const settings = { ...(retention && { retention }), ...before.settings, ...changes }
   const others = Object.entries(metadata).filter(
-    ([key]) => key !== BACKUP_REPORT && !key.startsWith(BACKUP_SETTINGS)
+    ([key]) => !isFieldKey(key, 'backupReport') && !key.startsWith(BACKUP_SETTINGS)
   )
-  const report = encodeBackupReport(root, { atMs, unread: unread.count, hidden: hidden.count, allowShrink })
-  const entries = [...others, [BACKUP_REPORT, report], ...incompleteMarksIn(previous)]
+  const report = { root: `${root}`, atMs, unread: unread.count, hidden: hidden.count, allowShrink }
+  const entries = [
+    ...others,
+    ...Object.entries(encodeFields({ backupReport: report })),
+    ...incompleteListIn(previous)
+  ]
   const partsMax = Math.min(BACKUP_RECORD.partsMax, METADATA_MAX - FREE_KEYS - entries.length)
   // The next run then takes the patterns from the description of the latest state.
   const { exclude: _, purged: __, ...shortest } = settings

@@ -9,13 +9,13 @@ import { hasPlainNamesake, isDecrypted, isShared } from './states.ts'
 
 export interface SideName {
   suffix: string
-  mark: string
+  flag: string
 }
 
 /** The state of a run that has not finished. */
-export const PARTIAL: SideName = { suffix: '@partial', mark: 'backup.partial' }
+export const PARTIAL: SideName = { suffix: '@partial', flag: 'backup.partial' }
 /** Retains each tree of a rewrite until it is pinned. */
-export const STAGING: SideName = { suffix: '@rewrite', mark: 'backup.rewrite' }
+export const STAGING: SideName = { suffix: '@rewrite', flag: 'backup.rewrite' }
 
 export interface Backup {
   name: string
@@ -28,14 +28,14 @@ export interface SideNames {
   own: Ref[]
   /** Those that may belong to another person's backup. */
   foreign: Ref[]
-  /** Those without the mark. */
+  /** Those without the flag. */
   unrelated: Ref[]
 }
 
 export async function sideNamesOf(
   client: Client,
   backup: Backup,
-  { suffix, mark }: SideName,
+  { suffix, flag }: SideName,
   signal: AbortSignal
 ): Promise<SideNames> {
   const listed = await client.refs.list({ name: backup.name + suffix, signal }).catch((error: unknown) => {
@@ -46,7 +46,7 @@ export async function sideNamesOf(
   const isEncrypted = backup.isEncrypted || live.some(isDecrypted)
   const found: SideNames = { own: [], foreign: [], unrelated: [] }
   for (const ref of live.toSorted((a, b) => Number(isDecrypted(b)) - Number(isDecrypted(a)))) {
-    if (!(mark in ref.metadata)) found.unrelated.push(ref)
+    if (!(flag in ref.metadata)) found.unrelated.push(ref)
     else if (isEncrypted && (await mayBeForeign(client, backup.name, ref, signal))) found.foreign.push(ref)
     else found.own.push(ref)
   }

@@ -11,8 +11,6 @@ import { type BucketView, fingerprintOf, type ObjectVersion } from './versions.t
 
 /** The entry of the last pass. Its time is the bucket's own clock, which one wrong node cannot move. */
 export const LIFECYCLE_KEY = `${HIDDEN}lifecycle`
-/** Metadata key of the ref of a bucket with rules. Other buckets are passed over without being read. */
-export const LIFECYCLE_MARK = 'bucket.lifecycle'
 /** Interval at which each node looks for buckets that are due a pass, ms. */
 export const LIFECYCLE_PASS_MS = 3_600_000
 /** A pass this soon after the last one is left to the node that made that one, ms. */

@@ -100,7 +100,7 @@ export async function baseOf(position: NodePosition, getBlock: GetBlock): Promis
   if (node.level > 0) return baseOf(childPosition(position, node, 0), getBlock)
   const { link, value } = node.entries[0] as NodeEntry
   const { modifiedMs, metadata: { name = '', digests } = {} } = decodeObjectAttributes(value)
-  return { cid: cidOfLink(link), name, modifiedMs, digests: recordCids(digests)[0] }
+  return { cid: cidOfLink(link), name, modifiedMs, digests: recordCids(digests?.split(' '))[0] }
 }
 
 /** An object, or a bucket nested in the directory, whose keys are appended to `key`. */

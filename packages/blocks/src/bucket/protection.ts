@@ -1,24 +1,18 @@
-/** Valid changes of a bucket's settings, and the marks that they put on the bucket's ref. */
-import { COUNTED_MARK, DEFAULT_ENCRYPTION_MARK, RULES_MARK, type RulesMark } from '@cairn/core'
+/** Valid changes of a bucket's settings, and the fields that they put on the bucket's ref. */
+
+import type { BucketRules, FieldChanges } from '@cairn/core'
 import { isInlined } from '../dag/cid.ts'
-import { LIFECYCLE_MARK } from './lifecycle.ts'
 import { type BucketSettings, decodeSettings, SETTINGS_KEY } from './settings.ts'
 import { type Counters, USAGE_KEY } from './usage.ts'
 import { type BucketView, VERSIONS_PREFIX } from './versions.ts'
 import { Refusal } from './write-set.ts'
-
-/**
- * Metadata key with the time of settings that can expose or delete objects. After a loss it shows whether an
- * earlier state has the latest settings.
- */
-export const SETTINGS_MARK = 'bucket.settings'
 
 function canExposeOrDelete({ policy, acl, lifecycle }: BucketSettings): boolean {
   return (policy ?? acl ?? lifecycle) !== undefined
 }
 
 /** The strictest feature in use that a writer without the rules would break. */
-export function rulesMarkOf({ objectLock, versioning, quota }: BucketSettings): RulesMark | undefined {
+export function bucketRulesOf({ objectLock, versioning, quota }: BucketSettings): BucketRules | undefined {
   return objectLock ? 'lock' : versioning ? 'versioning' : quota ? 'quota' : undefined
 }
 
@@ -39,7 +33,7 @@ export function checkSettingsChange(
   if (!Object.entries(after.quota ?? {}).every(isLimit))
     refuse('a quota is a whole number of bytes or objects')
   const isCounted = counters !== undefined && counters.cursor === undefined
-  if (rulesMarkOf(after) !== undefined && !isCounted) refuse('its objects are not counted yet')
+  if (bucketRulesOf(after) !== undefined && !isCounted) refuse('its objects are not counted yet')
 }
 
 /**
@@ -69,29 +63,20 @@ export async function checkNoLeadingSlashes(view: BucketView, after: BucketSetti
 }
 
 /**
- * The keys of the ref's metadata that follow from the bucket. An undefined value removes its key. A missing
- * entry removes none, so a bucket that has lost its settings stays guarded.
+ * The fields of the ref that follow from the bucket. A missing entry removes none of them,
+ * so a bucket that has lost its settings stays guarded.
  */
-export async function refMarksOf(view: Pick<BucketView, 'get'>): Promise<Record<string, string | undefined>> {
+export async function refFieldsOf(view: Pick<BucketView, 'get'>): Promise<FieldChanges> {
   const [entry, usage] = [await view.get(SETTINGS_KEY), await view.get(USAGE_KEY)]
   const settings = decodeSettings(entry)
   return {
     ...(entry && {
-      [RULES_MARK]: rulesMarkOf(settings),
-      [DEFAULT_ENCRYPTION_MARK]: settings.defaultEncryption,
-      [LIFECYCLE_MARK]: settings.lifecycle && '1',
-      [SETTINGS_MARK]: canExposeOrDelete(settings) ? String(entry.modifiedMs) : undefined
+      rules: bucketRulesOf(settings),
+      defaultEncryption: settings.defaultEncryption,
+      hasLifecycle: settings.lifecycle && true,
+      settingsMs: canExposeOrDelete(settings) ? entry.modifiedMs : undefined
     }),
     // Only in an encrypted bucket do the counters link to a stored file.
-    ...(usage && !isInlined(usage.cid) && { [COUNTED_MARK]: '1' })
+    ...(usage && !isInlined(usage.cid) && { isCounted: true })
   }
-}
-
-/** The ref's metadata after a commit with these marks. */
-export function withMarks(
-  metadata: Readonly<Record<string, string>>,
-  marks: Readonly<Record<string, string | undefined>>
-): Record<string, string> {
-  const entries = Object.entries({ ...marks, ...metadata, ...marks }) // first, so that they are never cut off
-  return Object.fromEntries(entries.filter((entry): entry is [string, string] => entry[1] !== undefined))
 }

@@ -1,9 +1,10 @@
 /** Write transaction on a bucket. Callers are decided in order, and each sees the changes of earlier ones. */
-import { type BatchOutcome, CairnError } from '@cairn/core'
+
+import { type BatchOutcome, CairnError, type FieldChanges } from '@cairn/core'
 import { deletionRecords } from './lost-ranges.ts'
 import type { StoredObject } from './object.ts'
 import type { MadeChange } from './preconditions.ts'
-import { refMarksOf } from './protection.ts'
+import { refFieldsOf } from './protection.ts'
 import { type BucketView, decide, isConditional, type RequestedChange } from './rules.ts'
 import { type BucketSnapshot, viewOfSnapshot } from './version-listing.ts'
 import { createWriteSet } from './write-set.ts'
@@ -22,8 +23,8 @@ export interface Transaction {
    */
   readonly added: readonly MadeChange[]
   readonly outcomes: BatchOutcome
-  /** Changes to the ref's metadata, for `withMarks`. They must commit together with the entries. */
-  readonly marks: Readonly<Record<string, string | undefined>>
+  /** Changes to the ref's metadata. They must commit together with the entries. */
+  readonly fields: FieldChanges
 }
 
 export async function transact(
@@ -73,7 +74,7 @@ export async function transact(
     callers.flatMap((requested) => requested.flatMap(({ object }) => object?.cid ?? []))
   )
   const added = changes.filter(({ object }) => object !== undefined && supplied.has(object.cid))
-  return { changes, added, outcomes, marks: await refMarksOf(view) }
+  return { changes, added, outcomes, fields: await refFieldsOf(view) }
 }
 
 /** The refusal of a request with a condition on a key whose state is lost. */

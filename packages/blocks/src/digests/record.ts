@@ -26,8 +26,8 @@ export interface Digested {
 export const RECORD_HEADER = '# cairn-digests 1\n'
 
 /** Parses a ref's `digests` metadata: space-separated record CIDs, newest first. */
-export function recordCids(value: string | undefined): CID[] {
-  return (value ?? '').split(' ').flatMap((text) => {
+export function recordCids(texts: readonly string[] = []): CID[] {
+  return texts.flatMap((text) => {
     try {
       return [CID.parse(text)]
     } catch {

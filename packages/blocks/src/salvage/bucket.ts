@@ -3,7 +3,8 @@
  * recorded. The records keep their links to the lost blocks. So nothing that may return is released, and a
  * later salvage restores what has returned.
  */
-import { COUNTED_MARK, RULES_MARK } from '@cairn/core'
+
+import { type FieldChanges, fieldOf, hasField, includesFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { ObjectChange } from '../bucket/change.ts'
 import { compareKeys, FIRST_KEY, HIDDEN } from '../bucket/keys.ts'
@@ -17,7 +18,7 @@ import {
   RANGES_PREFIX
 } from '../bucket/lost-ranges.ts'
 import { NO_ETAG, type ObjectAttributes, type StoredObject } from '../bucket/object.ts'
-import { refMarksOf, SETTINGS_MARK } from '../bucket/protection.ts'
+import { refFieldsOf } from '../bucket/protection.ts'
 import { contains } from '../bucket/range.ts'
 import { lostRangesOf, ownChanges, pageOf } from '../bucket/read.ts'
 import { type BucketSettings, decodeSettings, encodeSettings, SETTINGS_KEY } from '../bucket/settings.ts'
@@ -44,7 +45,7 @@ const COUNT_BATCH_ENTRIES = 10_000
 const VERSIONS_END = `${VERSIONS_PREFIX.slice(0, -1)}\x01`
 
 export interface SalvageOptions {
-  /** The metadata of the bucket's ref. Its marks show which protections lost settings had. */
+  /** The metadata of the bucket's ref. Its fields show which protections lost settings had. */
   readonly metadata: Readonly<Record<string, string>>
   readonly secret: Uint8Array | undefined
   /** The file of entries without content. In an encrypted bucket it is encrypted. */
@@ -60,8 +61,8 @@ export interface Salvaged {
   readonly root: CID
   /** The new nodes by CID. The root need not reach all of them. */
   readonly nodes: ReadonlyMap<string, Block>
-  /** Changes to the ref's metadata, for `withMarks`. */
-  readonly marks: Readonly<Record<string, string | undefined>>
+  /** Changes to the ref's metadata. */
+  readonly fields: FieldChanges
   readonly losses: Losses
   /** Whether a loss was not recorded before. */
   readonly isNew: boolean
@@ -93,7 +94,7 @@ export async function salvageBucket(
   const overSettings = reverted.ranges.filter((range) => contains(range, SETTINGS_KEY))
   const hasSettings =
     !overSettings.some(hidesKeys) && (overSettings.length === 0 || (await areSettingsLatest(state)))
-  const marks = hasSettings ? {} : await resetSettings(state)
+  const fields = hasSettings ? {} : await resetSettings(state)
   const isVersioned = decodeSettings(await find(state, SETTINGS_KEY)).versioning !== undefined
   const ranges = lost.flatMap((range) => visiblePart(range, isVersioned))
   state.losses.ranges = ranges.flatMap(describeRange)
@@ -104,7 +105,7 @@ export async function salvageBucket(
   ])
   await write(state, flagObjects(state, remaining))
   if (!state.tree.equals(tree) || found.length > 0) await recount(state)
-  return { root: state.tree, nodes: draft.nodes, marks, losses: state.losses, isNew: state.isNew }
+  return { root: state.tree, nodes: draft.nodes, fields, losses: state.losses, isNew: state.isNew }
 }
 
 const find = ({ tree, draft }: Salvage, key: string) => findObject(tree, key, draft.getBlock)
@@ -135,33 +136,33 @@ async function restoreRange(state: Salvage, { cid, outdated }: LostRange): Promi
   return [...ranges, ...(await lostRangesOf(tree, draft.getBlock))]
 }
 
-/** Whether the settings of an earlier state are those that the ref's marks describe. */
+/** Whether the settings of an earlier state are those that the ref's fields describe. */
 async function areSettingsLatest(state: Salvage): Promise<boolean> {
-  const marks = await refMarksOf({ get: (key) => find(state, key) })
-  return [RULES_MARK, SETTINGS_MARK].every((key) => marks[key] === state.metadata[key])
+  const { rules, settingsMs } = await refFieldsOf({ get: (key) => find(state, key) })
+  return includesFields(state.metadata, { rules, settingsMs })
 }
 
 /**
  * Replaces settings that are lost or may be outdated. Versioning and object lock stay on, and whatever could
  * publish or delete objects is turned off.
  */
-async function resetSettings(state: Salvage): Promise<Salvaged['marks']> {
+async function resetSettings(state: Salvage): Promise<Salvaged['fields']> {
   const {
     policy: _policy,
     acl: _acl,
     lifecycle: _lifecycle,
     ...rest
   } = decodeSettings(await find(state, SETTINGS_KEY))
-  const mark = state.metadata[RULES_MARK]
+  const rules = fieldOf(state.metadata, 'rules')
   const settings: BucketSettings = {
     ...rest,
-    ...((mark === 'lock' || mark === 'versioning') && { versioning: 'enabled' }),
-    ...(mark === 'lock' && { objectLock: rest.objectLock ?? {} })
+    ...((rules === 'lock' || rules === 'versioning') && { versioning: 'enabled' }),
+    ...(rules === 'lock' && { objectLock: rest.objectLock ?? {} })
   }
   const object = { ...encodeSettings(settings, state.nowMs), cid: state.emptyFile, size: 0 }
   await write(state, [{ key: SETTINGS_KEY, object }])
   state.losses.settings = true
-  return await refMarksOf({ get: (key) => find(state, key) })
+  return await refFieldsOf({ get: (key) => find(state, key) })
 }
 
 /** The range without the internal keys that no reader would miss. */
@@ -240,7 +241,8 @@ const isPlaceholder = ({ lost, etag }: ObjectAttributes): boolean => lost === tr
 /** A bucket without counters gets them when they are first needed, unless its rules rely on them. */
 async function recount(state: Salvage): Promise<void> {
   const { tree, draft, metadata } = state
-  if (!(RULES_MARK in metadata || COUNTED_MARK in metadata || (await find(state, USAGE_KEY)))) return
+  if (!(hasField(metadata, 'rules') || hasField(metadata, 'isCounted') || (await find(state, USAGE_KEY))))
+    return
   const view = viewOfSnapshot({
     get: (key) => find(state, key),
     page: (options) => pageOf(tree, draft.getBlock, { ...options, ignoreLost: true })

@@ -75,7 +75,7 @@ async function openBucket(settings?: BucketSettings) {
   }
   const commit = async (callers: RequestedChange[][], nowMs = 0) => {
     const inlined = new Set(callers.flat().flatMap(({ object, bytes }) => (bytes ? [`${object?.cid}`] : [])))
-    const { changes, added, outcomes, marks } = await transact(snapshot, callers, nowMs)
+    const { changes, added, outcomes, fields } = await transact(snapshot, callers, nowMs)
     await store(changes)
     for (const { object, bytes } of added) if (object && bytes) blocks.set(`${object.cid}`, bytes)
     for (const { key, object } of changes)
@@ -83,7 +83,7 @@ async function openBucket(settings?: BucketSettings) {
         !object?.size || !inlined.has(`${object.cid}`) || blocks.has(`${object.cid}`),
         `the inlined file of ${key} is lost`
       )
-    return { kinds: outcomes.map(kindOf), marks, added }
+    return { kinds: outcomes.map(kindOf), fields, added }
   }
   const one = async (change: RequestedChange, nowMs = 0) => (await commit([[change]], nowMs)).kinds[0]
   if (settings !== undefined) await commit([[{ key: USAGE_KEY }], [configure(settings)]])
@@ -350,13 +350,13 @@ rules('a quota admits exactly what fits, within one commit too, and never refuse
   ]
   const [yes, no] = ['plain', 'QUOTA_EXCEEDED']
   assert.equal((await commit(callers)).kinds, [yes, no, yes, yes, yes, no, yes])
-  assert.equal((await commit([[configure({ quota: { bytes: 1 } })]])).marks, {
-    'bucket.rules': 'quota',
-    'bucket.sse': undefined,
-    'bucket.lifecycle': undefined,
-    'bucket.settings': undefined
+  assert.equal((await commit([[configure({ quota: { bytes: 1 } })]])).fields, {
+    rules: 'quota',
+    defaultEncryption: undefined,
+    hasLifecycle: undefined,
+    settingsMs: undefined
   })
-  assert.is((await commit([])).marks['bucket.rules'], 'quota', 'any commit restores a missing mark')
+  assert.is((await commit([])).fields.rules, 'quota', 'any commit restores a missing field')
   assert.equal((await commit([put('a', 5), put('a', 6), [{ key: 'b' }]])).kinds, [yes, no, yes])
   assert.is(await one(configure({})), yes)
 })

@@ -106,8 +106,8 @@ record('an invalid record is refused, never read as empty', async () => {
 
 record('the record CIDs in metadata are parsed in order, skipping invalid text', () => {
   const [latest, earlier] = ['latest', 'earlier'].map((text) => String(cidOf(toUtf8(text))))
-  assert.equal(recordCids(`${latest} rubbish  ${earlier}`).map(String), [latest, earlier])
-  assert.equal(recordCids(''), [])
+  assert.equal(recordCids([`${latest}`, 'rubbish', '', `${earlier}`]).map(String), [latest, earlier])
+  assert.equal(recordCids([]), [])
   assert.equal(recordCids(undefined), [])
 })
 

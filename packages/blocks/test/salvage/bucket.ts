@@ -1,6 +1,6 @@
 /** A bucket loses each kind of block, and is compared with a map of what was written. */
 // limit: 180 s
-import { CairnError, RULES_MARK } from '@cairn/core'
+import { CairnError, withLeadingFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -39,7 +39,7 @@ import {
   type RequestedChange,
   readDirectory,
   readFile,
-  refMarksOf,
+  refFieldsOf,
   resolvePath,
   SETTINGS_KEY,
   salvageBucket,
@@ -49,7 +49,6 @@ import {
   USAGE_KEY,
   walk,
   walkObjects,
-  withMarks,
   writeBucket
 } from '../../src/index.ts'
 import type { SalvageOptions } from '../../src/salvage/bucket.ts'
@@ -105,11 +104,14 @@ class Bucket {
     return root.cid
   }
 
-  async puts(keys: readonly string[], mark = ''): Promise<RequestedChange[]> {
+  async puts(keys: readonly string[], suffix = ''): Promise<RequestedChange[]> {
     const changes: RequestedChange[] = []
     for (const key of keys) {
-      this.model.set(key, key + mark)
-      changes.push({ key, object: { cid: await this.file(key + mark), size: 1, etag: ETAG, modifiedMs: 1 } })
+      this.model.set(key, key + suffix)
+      changes.push({
+        key,
+        object: { cid: await this.file(key + suffix), size: 1, etag: ETAG, modifiedMs: 1 }
+      })
     }
     return changes
   }
@@ -353,16 +355,16 @@ async function locked(keys: readonly string[]): Promise<Bucket> {
   const bucket = await Bucket.of([])
   const settings = encodeSettings({ versioning: 'enabled', objectLock: {}, acl: 'public-read' }, 1)
   await bucket.request([{ key: SETTINGS_KEY, object: { ...settings, cid: EMPTY_FILE, size: 0 } }])
-  for (const mark of [' old', '']) await bucket.request(await bucket.puts(keys, mark))
+  for (const suffix of [' old', '']) await bucket.request(await bucket.puts(keys, suffix))
   return bucket
 }
 
 salvage('lost settings leave a locked bucket locked and private', async () => {
   const bucket = await locked(keysUpTo(200))
   bucket.lose(await bucket.nodeOf(SETTINGS_KEY, 0))
-  const { losses, marks } = await bucket.salvage({ metadata: { [RULES_MARK]: 'lock' } })
+  const { losses, fields } = await bucket.salvage({ metadata: { 'bucket.rules': 'lock' } })
   assert.equal(
-    [losses.settings, marks[RULES_MARK], losses.ranges.map(({ of }) => of)],
+    [losses.settings, fields.rules, losses.ranges.map(({ of }) => of)],
     [true, 'lock', ['versions']]
   )
   const settings = decodeSettings(await getObject(bucket.root, SETTINGS_KEY, bucket.get))
@@ -413,7 +415,7 @@ salvage('reverted settings stay, unless a lost write has changed them', async ()
     let metadata = {}
     await withLostWrites(bucket, async () => {
       await bucket.request(isChanged ? [{ key: SETTINGS_KEY, object }] : await bucket.puts(['new']))
-      metadata = withMarks({}, await refMarksOf(bucket.snapshot()))
+      metadata = withLeadingFields({}, await refFieldsOf(bucket.snapshot()))
     })
     assert.is((await bucket.salvage({ metadata })).losses.settings, isChanged)
     const { acl } = decodeSettings(await getObject(bucket.root, SETTINGS_KEY, bucket.get))
@@ -446,7 +448,7 @@ salvage('the versions of a key whose current object is lost can all be deleted',
   const bucket = await locked(keysUpTo(200))
   const key = keyAt(100)
   bucket.lose(await bucket.nodeOf(key, 0))
-  const { losses } = await bucket.salvage({ metadata: { [RULES_MARK]: 'lock' }, discard: 'ranges' })
+  const { losses } = await bucket.salvage({ metadata: { 'bucket.rules': 'lock' }, discard: 'ranges' })
   assert.ok(losses.objects.some((one) => one.key === key))
   assert.is(await bucket.read(key), 'lost')
   const versions = await listed(listVersions(bucket.snapshot()))

@@ -9,7 +9,7 @@ import {
   withoutRepetitions
 } from '@cairn/backup/internal'
 import type { Listing } from '@cairn/client/internal'
-import { BACKUP_REPORT, hasOneOwner, incompleteBackups } from '@cairn/core'
+import { fieldKey, hasOneOwner, incompleteBackups } from '@cairn/core'
 import { operand, safe } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
 
@@ -27,7 +27,7 @@ export async function listBackups(session: Session): Promise<Listing | Error> {
   try {
     const signal = AbortSignal.any([session.signal, AbortSignal.timeout(LIST_MS)])
     const client = await session.client()
-    const refs = await client.refs.list({ metadataKey: BACKUP_REPORT, signal })
+    const refs = await client.refs.list({ metadataKey: fieldKey('backupReport'), signal })
     // A private network may have any number of pins, and no backup among them.
     const mayHaveStates = refs.length > 0 || !hasOneOwner((await client.node()).network)
     return { refs, pins: mayHaveStates ? await client.pins.list({ signal }) : [] }

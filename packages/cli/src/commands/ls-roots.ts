@@ -4,7 +4,7 @@ import { leaseStatus, lostRootTest, withFileBytes } from '@cairn/backup/internal
 import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin, Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'
-import { BUCKET_CREATED, CairnError, DEDUP_KEY, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
+import { CairnError, hasField, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
 import { keyIds } from '../session/keys.ts'
 import type { Session } from '../session/session.ts'
@@ -131,7 +131,7 @@ async function bucketSizes(
   refs: readonly Ref[],
   signal: AbortSignal
 ): Promise<Map<Ref, number>> {
-  const isBucket = (ref: Ref) => [BUCKET_CREATED, DEDUP_KEY].some((key) => key in ref.metadata)
+  const isBucket = (ref: Ref) => hasField(ref.metadata, 'createdMs', 'dedup')
   const waiting = refs.filter(
     (ref) => isBucket(ref) && putFacts(ref) === undefined && ref.name !== KEYS_BUCKET
   )

@@ -11,7 +11,7 @@ import {
 import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin, RefState, TrashEntry } from '@cairn/client'
 import { rootsKept, splitOwner } from '@cairn/client/internal'
-import { CairnError, DEDUP_KEY, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
+import { CairnError, hasField, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
 import { operand, safe } from '../output/format.ts'
@@ -127,7 +127,7 @@ async function rollback(
   const now = await refs.get(name, { signal })
   // The trash has the files of a deletion even when the state before it has been collected.
   const entries =
-    sequence === undefined && DEDUP_KEY in now.metadata ? await trashOf(client, now, signal) : []
+    sequence === undefined && hasField(now.metadata, 'dedup') ? await trashOf(client, now, signal) : []
   const entry = entries.find(({ id }) => id === lastEdit(now).step)
   if (entry !== undefined) return await restoreFromTrash({ out, signal }, client, entry)
   if (entries.length > 0)

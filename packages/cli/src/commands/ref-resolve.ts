@@ -1,6 +1,6 @@
 /** `cairn ref resolve`: ends the forks of a name. The node pins their states before it proposes that. */
 import type { Client, Pin, Ref } from '@cairn/client'
-import { CairnError, DAMAGED_MARK, parseForkLabel, resolvingForks } from '@cairn/core'
+import { CairnError, fieldKey, parseForkLabel, resolvingForks } from '@cairn/core'
 import { operand, safe } from '../output/format.ts'
 import { refLine, untilText } from '../output/refs.ts'
 import type { Session } from '../session/session.ts'
@@ -12,7 +12,12 @@ export async function resolveForks({ out, signal, ...session }: Session, name: s
   const client = await session.client()
   const { resolved, forks } = await resolve(client, name, signal)
   const retained = await forkPinsOf(client, resolved, signal)
-  const damaged = await client.refs.list({ trusted: true, pins: true, metadataKey: DAMAGED_MARK, signal })
+  const damaged = await client.refs.list({
+    trusted: true,
+    pins: true,
+    metadataKey: fieldKey('damage'),
+    signal
+  })
   out.result({ ...resolved, retained }, () => refLine(resolved))
   for (const pin of retained) {
     out.info(retainedText(pin))

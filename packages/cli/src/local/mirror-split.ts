@@ -6,7 +6,18 @@
 import { readdir, rm } from 'node:fs/promises'
 import { ifExists } from '@cairn/blocks/node'
 import { type Client, createClient, type Mirror, type RefWithReceipts } from '@cairn/client'
-import { CairnError } from '@cairn/core'
+import { CairnError, encodeFields, type FieldName, onlyFields } from '@cairn/core'
+
+/** The fields that describe a bucket, and not the earlier records of its name. */
+const BUCKET_FIELDS: readonly FieldName[] = [
+  'isPlain',
+  'bucketSinceMs',
+  'rules',
+  'isCounted',
+  'defaultEncryption',
+  'hasLifecycle',
+  'settingsMs'
+]
 
 export interface Split {
   network: string
@@ -82,11 +93,11 @@ async function copy(
   }
   // The new node lacks the key of an encrypted bucket, and so cannot derive these from its settings.
   const { metadata: original } = await from.refs.get(mirror.name, { owner: mirror.owner, signal })
-  const marks = Object.fromEntries(Object.entries(original).filter(([key]) => key.startsWith('bucket.')))
+  const ofBucket = onlyFields(original, ...BUCKET_FIELDS)
   const metadata = {
-    ...marks,
+    ...ofBucket,
     ...lineage(mirror, complete),
-    ...(digests.length > 0 && { digests: digests.join(' ') })
+    ...(digests.length > 0 && encodeFields({ digests: digests.map(String) }))
   }
   const ref = { name, ifSequence: 0, metadata }
   const put = to.car.import(await from.car.export(complete.root, { signal }), {

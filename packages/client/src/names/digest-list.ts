@@ -1,5 +1,5 @@
-/** The `digests` metadata of a name: the CIDs of its digest records, newest first, separated by spaces. */
-import { CairnError, isUnreadable } from '@cairn/core'
+/** The `digests` metadata of a name: the CIDs of its digest records, newest first. */
+import { CairnError, encodeField, fieldOf, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import type { Ref, RefSetOptions } from './ref-types.ts'
@@ -8,10 +8,10 @@ import { rootsKept } from './retained-blocks.ts'
 /** Length limit of a value in a ref's metadata. */
 const VALUE_CHARS_MAX = 512
 
-export function digestsAfter(earlier: string | undefined, record: CID): string {
-  const all = [`${record}`, ...(earlier ?? '').split(' ').filter((cid) => cid !== '' && cid !== `${record}`)]
-  while (all.join(' ').length > VALUE_CHARS_MAX) all.pop()
-  return all.join(' ')
+export function digestsAfter(earlier: readonly string[] | undefined, record: CID): string[] {
+  const all = [`${record}`, ...(earlier ?? []).filter((cid) => cid !== `${record}`)]
+  while (encodeField('digests', all).length > VALUE_CHARS_MAX) all.pop()
+  return all
 }
 
 /**
@@ -22,8 +22,8 @@ export async function plainDigests(
   reader: Pick<DecryptingReader, 'plaintextCid'>,
   before: Ref,
   { root, keep = before.keep, signal }: Pick<RefSetOptions, 'keep' | 'signal'> & { root: CID }
-): Promise<string | undefined> {
-  const records = before.metadata.digests?.split(' ')
+): Promise<string[] | undefined> {
+  const records = fieldOf(before.metadata, 'digests')
   if (records === undefined) return undefined
   const mayBePlain = async (root: CID): Promise<boolean> => {
     try {
@@ -37,5 +37,5 @@ export async function plainDigests(
     .filter((one) => !one.equals(root))
     .slice(0, keep)
   const plainStates = (await Promise.all(earlier.map(mayBePlain))).filter(Boolean).length
-  return records.slice(0, plainStates).join(' ')
+  return records.slice(0, plainStates)
 }

@@ -1,5 +1,5 @@
 /** Whether a name is encrypted. Later puts then are too, even after its lifetime has ended. */
-import { ENCRYPTED_MARK, expiredEncryption, METADATA_MAX } from '@cairn/core'
+import { expiredEncryption, hasField, METADATA_MAX, withFields, withoutFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
@@ -20,16 +20,17 @@ export async function isNameEncrypted(
 ): Promise<boolean | undefined> {
   const ref = await currentRef(reader.refs, name, signal)
   if (ref === undefined) return undefined
-  const isMarked = ENCRYPTED_MARK in ref.metadata
-  if (ref.root !== undefined) return isMarked || (await reader.isEncrypted(ref.root, { signal }))
+  const isFlagged = hasField(ref.metadata, 'isEncrypted')
+  if (ref.root !== undefined) return isFlagged || (await reader.isEncrypted(ref.root, { signal }))
   return ref.expired && (expiredEncryption(ref) ?? ref.hiddenAs) !== undefined ? true : undefined
 }
 
-/** The metadata of a put. A hidden name needs no mark. */
-export function withEncryptionMark(
-  { [ENCRYPTED_MARK]: _, ...metadata }: Ref['metadata'],
+/** The metadata of a put. A hidden name needs no flag. */
+export function withEncryptionFlag(
+  before: Ref['metadata'],
   { isEncrypted, isVisible }: { isEncrypted: boolean; isVisible: boolean }
 ): Ref['metadata'] {
+  const metadata = withoutFields(before, 'isEncrypted')
   const isNeeded = isEncrypted && isVisible && Object.keys(metadata).length < METADATA_MAX
-  return isNeeded ? { ...metadata, [ENCRYPTED_MARK]: '1' } : metadata
+  return isNeeded ? withFields(metadata, { isEncrypted: true }) : metadata
 }

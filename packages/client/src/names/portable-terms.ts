@@ -1,15 +1,32 @@
 /** The settings of a name that go with its root when that leaves the name: to the trash, or to a new name. */
+
+import { type FieldName, withFields, withoutFields } from '@cairn/core'
 import type { Ref } from './ref-types.ts'
 import { retainedRecords } from './retained-blocks.ts'
 
 /** The metadata that belongs to a name's earlier records. */
-const HISTORY_KEYS =
-  /^(dedup|digests|inline|alone|restated|bucket\.(checked|edit|horizon|log)|(damaged|recovered|root)(\..*)?)$/
+const HISTORY_FIELDS: readonly FieldName[] = [
+  'digests',
+  'replaced',
+  'damage',
+  'acceptedLosses',
+  'recoveries',
+  'setBack',
+  'soleVoter',
+  'inlineSequence',
+  'restated',
+  'checked',
+  'dedup',
+  'lastEdit',
+  'horizon',
+  'log'
+]
 
 export function portableTerms(ref: Ref): Pick<Ref, 'replicas' | 'lifetimeMs' | 'keep' | 'metadata'> {
   const { replicas, lifetimeMs, keep } = ref
-  const metadata = Object.fromEntries(Object.entries(ref.metadata).filter(([key]) => !HISTORY_KEYS.test(key)))
   const [digests] = retainedRecords(ref)
-  if (digests !== undefined) metadata.digests = `${digests}`
+  const metadata = withFields(withoutFields(ref.metadata, ...HISTORY_FIELDS), {
+    digests: digests && [`${digests}`]
+  })
   return { replicas, lifetimeMs, keep, metadata }
 }

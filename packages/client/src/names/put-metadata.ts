@@ -2,12 +2,10 @@
  * Size, time and writer of a put, and the proof of its copies. They are stored in the name's record, so that
  * listings and the next put need no block reads.
  */
-import { METADATA_MAX } from '@cairn/core'
+
+import { encodeFields, fieldKey, fieldOf, METADATA_MAX, type PutField, withFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Ref } from './ref-types.ts'
-
-/** Metadata key for a put's root, size and time. */
-const KEY = 'put'
 
 export interface PutFacts {
   bytes: number
@@ -18,10 +16,10 @@ export interface PutFacts {
 export function putMetadataOf(
   { cid, size }: { cid: CID; size: number },
   keys: readonly string[],
-  { writer = '', proof = '' }: { writer: string | undefined; proof: string | undefined }
+  { writer, proof }: Pick<PutField, 'writer' | 'proof'>
 ): Record<string, string> {
-  if (!keys.includes(KEY) && keys.length >= METADATA_MAX) return {}
-  return { [KEY]: [cid, size, Date.now(), writer, proof].join(' ').trim() }
+  if (!keys.includes(fieldKey('put')) && keys.length >= METADATA_MAX) return {}
+  return encodeFields({ put: { root: `${cid}`, bytes: size, timeMs: Date.now(), writer, proof } })
 }
 
 /** Gives the facts of a put to a root that takes the place of its own. Its proof does not hold for that. */
@@ -29,37 +27,33 @@ export function withPutOf(
   metadata: Ref['metadata'],
   { cid, size }: { cid: CID; size: number }
 ): Ref['metadata'] {
-  const [, , putMs, writer = ''] = (metadata[KEY] ?? '').split(' ')
-  return putMs === undefined ? metadata : { ...metadata, [KEY]: [cid, size, putMs, writer].join(' ').trim() }
+  const put = fieldOf(metadata, 'put')
+  return put
+    ? withFields(metadata, { put: { ...put, root: `${cid}`, bytes: size, proof: undefined } })
+    : metadata
+}
+
+function currentPut({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): PutField | undefined {
+  const put = fieldOf(metadata, 'put')
+  return put?.root === `${root}` ? put : undefined
 }
 
 /** The node or key that put the current root. Undefined after `refs.set`, and if the put recorded none. */
-export function writerOf({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): string | undefined {
-  const [cid, , , writer] = (metadata[KEY] ?? '').split(' ')
-  return cid === `${root}` ? writer : undefined
-}
-
-/**
- * States that every block had this many copies, counted after the loss token was read.
- * @param base limits that to the blocks of an earlier root, if the new blocks lack copies
- */
-export function proofOf(lossToken: string, replicas: number, base?: string): string {
-  return [replicas, lossToken, base ?? []].flat().join(':')
+export function writerOf(ref: Pick<Ref, 'root' | 'metadata'>): string | undefined {
+  return currentPut(ref)?.writer
 }
 
 /** The latest root that had all its copies, the current one or an earlier one, and the loss token then. */
-export function provenRoot({
-  root,
-  replicas,
-  metadata
-}: Pick<Ref, 'root' | 'replicas' | 'metadata'>): { root: string; lossToken: string } | undefined {
-  const [cid = '', , , , proof = ''] = (metadata[KEY] ?? '').split(' ')
-  const [copies, lossToken = '', base = cid] = proof.split(':')
-  return cid === `${root}` && copies === `${replicas}` ? { root: base, lossToken } : undefined
+export function provenRoot(
+  ref: Pick<Ref, 'root' | 'replicas' | 'metadata'>
+): { root: string; lossToken: string } | undefined {
+  const proof = currentPut(ref)?.proof
+  if (proof?.replicas !== ref.replicas) return undefined
+  return { root: proof.base ?? `${ref.root}`, lossToken: proof.lossToken }
 }
 
 /** Undefined if the current root was not set by a put. */
-export function putFacts({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): PutFacts | undefined {
-  const [cid, bytes, putMs] = (metadata[KEY] ?? '').split(' ')
-  return cid === `${root}` && putMs !== undefined ? { bytes: Number(bytes), putMs: Number(putMs) } : undefined
+export function putFacts(ref: Pick<Ref, 'root' | 'metadata'>): PutFacts | undefined {
+  const put = currentPut(ref)
+  return put && { bytes: put.bytes, putMs: put.timeMs }
 }

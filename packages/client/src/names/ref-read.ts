@@ -13,6 +13,7 @@ import {
   hasOneOwner,
   isAcknowledged,
   isError,
+  metadataByKey,
   type PeerId,
   type RefReceipt,
   type RefRecord,
@@ -303,7 +304,7 @@ export function refOf(record: RefRecord, reply: Json = {}): Ref {
     root: cid(root),
     electorate: electorate.map((peer) => ({ peer, name: names.get(peer) ?? peer })),
     history: history.map((past) => ({ sequence: past.sequence, root: cid(past.root) })),
-    metadata: Object.fromEntries(metadata.map(({ key, value }) => [key, value])),
+    metadata: metadataByKey(metadata),
     record: bytes
   }
 }

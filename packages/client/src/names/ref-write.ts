@@ -12,6 +12,7 @@ import {
   hasExpectedVoters,
   type KnownRef,
   mayCreateName,
+  metadataEntries,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -203,9 +204,7 @@ function wantOf(
     name,
     root: root === undefined || root === 'same' ? root : bytes(root),
     ...(ifMatch === undefined ? {} : { ifRoot: bytes(ifMatch) }),
-    ...(metadata === undefined
-      ? {}
-      : { metadata: Object.entries(metadata).map(([key, value]) => ({ key, value })) })
+    ...(metadata === undefined ? {} : { metadata: metadataEntries(metadata) })
   }
 }
 

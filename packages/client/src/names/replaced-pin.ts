@@ -1,7 +1,7 @@
 /** The pin of a replaced version. Loaded on the first update that replaces a root. */
 import {
-  BUCKET_CREATED,
   CairnError,
+  hasField,
   REPLACED_RETENTION_MS,
   replacedVersionLabel,
   shouldRetainReplaced
@@ -48,7 +48,8 @@ export async function pinIfDiscarded(
 ): Promise<Replaced | undefined> {
   const { name, root, sequence, replicas, lifetimeMs, hiddenAs } = before
   // Such a bucket retains no earlier state, and no folder of the user has what was written to it by key.
-  const isBucket = before.keep === 0 && BUCKET_CREATED in before.metadata && putFacts(before) === undefined
+  const isBucket =
+    before.keep === 0 && hasField(before.metadata, 'createdMs') && putFacts(before) === undefined
   let bytes = 0
   const origin = { ...(foreign === true && { foreign }), ...(isBucket && { isBucket }) }
   try {

@@ -1,6 +1,6 @@
 /** Blocks that a ref already retains. An update skips them if their copies are known. */
 import { type GetBlock, recordCids } from '@cairn/blocks'
-import { treesOfRecord } from '@cairn/core'
+import { metadataEntries, treesOfRecord } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { UploadBlock, UploadBlocks, UploadRoot } from '../nodes/upload-blocks.ts'
 import type { Ref } from './ref-types.ts'
@@ -48,9 +48,9 @@ export function treesOfRef({ root, history, keep, metadata }: RetentionFields) {
     root: root?.bytes,
     history: history.map((one) => ({ sequence: one.sequence, root: one.root?.bytes })),
     keep,
-    metadata: Object.entries(metadata).map(([key, value]) => ({ key, value }))
+    metadata: metadataEntries(metadata)
   }
-  const trees = treesOfRecord(record, { parseCid: (text) => recordCids(text)[0]?.bytes })
+  const trees = treesOfRecord(record, { parseCid: (text) => recordCids([text])[0]?.bytes })
   return trees.map((tree) => ({ ...tree, root: CID.decode(tree.root) }))
 }
 

@@ -1,7 +1,7 @@
 /** The latest state of each backup, and its copies. A count reads all folders, so it is the last resort. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { DagStatus, Pin } from '@cairn/blocks/api'
-import { BACKUP_STATE_LABEL, backupReportOf, DAMAGED_MARK } from '@cairn/core'
+import { BACKUP_STATE_LABEL, backupReportOf, hasField } from '@cairn/core'
 import { leastCopies } from '../names/least-copies.ts'
 import { writerOf } from '../names/put-metadata.ts'
 import type { Ref } from '../names/ref-types.ts'
@@ -25,7 +25,15 @@ export function latestBackups({ refs, pins }: Listing, network: Network, nowMs: 
     const [, name, day, hour, minute, second] = BACKUP_STATE_LABEL.exec(label) ?? []
     const atMs = Date.parse(`${day}T${hour}:${minute}:${second}Z`)
     if (name !== undefined && atMs < nowMs + FUTURE_MS && atMs > (latest.get(name)?.atMs ?? 0))
-      latest.set(name, { name, root, atMs, replicas, source: nodeOf(owner), unread: 0, ...markOf(isDamaged) })
+      latest.set(name, {
+        name,
+        root,
+        atMs,
+        replicas,
+        source: nodeOf(owner),
+        unread: 0,
+        ...damageOf(isDamaged)
+      })
   }
   for (const ref of refs) {
     const { name, root, replicas } = ref
@@ -37,14 +45,14 @@ export function latestBackups({ refs, pins }: Listing, network: Network, nowMs: 
     const { atMs, unread } = report
     if (state !== undefined && state.atMs > atMs && !state.root.equals(root)) state.source ??= source
     else {
-      const mark = markOf(DAMAGED_MARK in ref.metadata)
-      latest.set(name, { name: isLocked ? undefined : name, root, atMs, replicas, source, unread, ...mark })
+      const damage = damageOf(hasField(ref.metadata, 'damage'))
+      latest.set(name, { name: isLocked ? undefined : name, root, atMs, replicas, source, unread, ...damage })
     }
   }
   return [...latest.values()]
 }
 
-const markOf = (isDamaged = false): Pick<LatestBackup, 'isDamaged'> => (isDamaged ? { isDamaged } : {})
+const damageOf = (isDamaged = false): Pick<LatestBackup, 'isDamaged'> => (isDamaged ? { isDamaged } : {})
 
 /** Whether the status proves that every block of the backup has its copies, so that it needs no count. */
 export function hasAllCopies({ isDamaged }: LatestBackup, { status }: Network): boolean {

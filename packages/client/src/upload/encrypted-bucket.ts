@@ -15,7 +15,6 @@ import {
   getObject,
   isStepChange,
   keptAs,
-  LIFECYCLE_MARK,
   linked,
   lostRangesOf,
   type ObjectChange,
@@ -36,7 +35,8 @@ import {
   createClientWriter,
   expiredEncryption,
   fromRefName,
-  isMarked,
+  hasField,
+  isGuardedBucket,
   NO_VERSION,
   type PreparedCommit,
   type RefVersion,
@@ -174,7 +174,7 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
       traits: REQUEST_TRAITS,
       read: () => promiseTask(deps.latest()),
       *prepare({ root, metadata }, writes) {
-        if (isMarked(metadata)) throw writtenByNodesOnly(name)
+        if (isGuardedBucket(metadata)) throw writtenByNodesOnly(name)
         return yield* promiseTask(prepare(deps, name, { before: root as CID, metadata }, writes))
       },
       install: (from, tree) => promiseTask(install(deps, name, from, tree))
@@ -235,7 +235,7 @@ async function prepare(
   const secret = await secretAt(deps, before)
   if (secret === undefined) return { refused: writes.map(() => notEncrypted(name)), update: undefined }
   const view = { get: (key: string) => getObject(before, key, get) }
-  const floorMs = LIFECYCLE_MARK in metadata ? await dateFloorOf(view) : 0
+  const floorMs = hasField(metadata, 'hasLifecycle') ? await dateFloorOf(view) : 0
   const dated = writes.map((write) => write.map((change) => withDateFloor(change, floorMs)))
   const { changes, refused } = await settle(dated, view.get)
   const deleted = changes.flatMap(({ key, object }) => (object === undefined ? [key] : []))

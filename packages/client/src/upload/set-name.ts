@@ -1,8 +1,9 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
-import { declinesRetention } from '@cairn/core'
+
+import { type CopiesProof, declinesRetention, encodeFields, fieldOf, withoutFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { digestsAfter, plainDigests } from '../names/digest-list.ts'
-import { withEncryptionMark } from '../names/name-encryption.ts'
+import { withEncryptionFlag } from '../names/name-encryption.ts'
 import { putMetadataOf, writerOf } from '../names/put-metadata.ts'
 import { currentRef } from '../names/read-before-update.ts'
 import type { Replaced, UploadRefs } from '../names/ref-types.ts'
@@ -39,7 +40,7 @@ export interface PointDependencies extends RetentionDependencies {
 /** The steps of a commit that account for the copies of its state. */
 export interface StateCheck {
   /** The proof to commit with the state. Undefined unless all its copies and claims are known. */
-  proof(before: Ref | undefined): string | undefined
+  proof(before: Ref | undefined): CopiesProof | undefined
   /** Call after the commit, while the upload still protects its blocks. Completes the upload's tally. */
   finish(before: Ref | undefined, after: Ref): Promise<void>
 }
@@ -60,7 +61,7 @@ export async function pointRef(
   const earlierDigests =
     before && root.encrypted
       ? await plainDigests(deps.reader, before, { ...options, root: root.cid, signal })
-      : before?.metadata.digests
+      : fieldOf(before?.metadata, 'digests')
   const [writer] = await refs.owners(signal)
   const metadata = await metadataOf(
     before,
@@ -73,7 +74,7 @@ export async function pointRef(
     hide: isEncrypted,
     ...options,
     signal,
-    metadata: withEncryptionMark(metadata, { isEncrypted, isVisible })
+    metadata: withEncryptionFlag(metadata, { isEncrypted, isVisible })
   })
   const replaced = await retainOverwritten(
     deps,
@@ -114,10 +115,10 @@ function foreignState(before: Ref | undefined, after: Ref, writer: string | unde
 interface MetadataSources extends Pick<RefSetOptions, 'metadata'> {
   amend: RefToPoint['amend']
   writer: string | undefined
-  proof: string | undefined
+  proof: CopiesProof | undefined
   sentBytes: number
   /** The digest records that the name goes on listing. */
-  earlierDigests: string | undefined
+  earlierDigests: readonly string[] | undefined
 }
 
 async function metadataOf(
@@ -125,12 +126,11 @@ async function metadataOf(
   { metadata, amend, writer, proof, sentBytes, earlierDigests }: MetadataSources,
   root: UploadRoot
 ): Promise<Record<string, string>> {
-  const { digests: _, ...others } = before?.metadata ?? {}
   const inherited = {
-    ...others,
-    ...(earlierDigests && { digests: earlierDigests }),
+    ...withoutFields(before?.metadata ?? {}, 'digests'),
+    ...encodeFields({ digests: earlierDigests?.length ? earlierDigests : undefined }),
     ...metadata,
-    ...(root.digests && { digests: digestsAfter(earlierDigests, root.digests) })
+    ...encodeFields({ digests: root.digests && digestsAfter(earlierDigests, root.digests) })
   }
   const merged = { ...inherited, ...putMetadataOf(root, Object.keys(inherited), { writer, proof }) }
   return (

@@ -2,9 +2,8 @@
  * The copies of the state that a put under a name commits. Receipts cover the blocks that the put has sent or
  * claimed. The blocks that it has skipped count with the copies that a node has found, and no others count.
  */
-import { CairnError } from '@cairn/core'
+import { CairnError, hasField } from '@cairn/core'
 import { checkTrees } from '../names/copy-count.ts'
-import { proofOf } from '../names/put-metadata.ts'
 import type { Ref } from '../names/ref-types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
 import { addShort, checkCopies } from './outcome.ts'
@@ -35,11 +34,13 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
   return {
     proof(before) {
       // A put without digests leaves the name an earlier record, which it has not counted.
-      const hasOtherRecord = !skips && root.digests === undefined && before?.metadata.digests !== undefined
+      const hasOtherRecord = !skips && root.digests === undefined && hasField(before?.metadata, 'digests')
       const isComplete = Math.min(skipped, tally.replicas) >= tally.wanted && !hasOtherRecord
       const inheritsGaps = mayLackClaims(before) && before?.root !== undefined
       if (inheritsGaps || lossToken === undefined) return undefined
-      return isComplete ? proofOf(lossToken, tally.wanted) : base && proofOf(lossToken, tally.wanted, base)
+      const proof = { replicas: tally.wanted, lossToken }
+      if (isComplete) return proof
+      return base === undefined ? undefined : { ...proof, base }
     },
     async finish(before, after) {
       // Repair may have gone on, and the blocks that lacked copies may not be part of the new state.

@@ -17,7 +17,7 @@ import {
 import { type EditedBucket, editPaths, isFullyRestored, restoreEntry } from '@cairn/blocks/trash'
 import {
   CairnError,
-  isMarked,
+  isGuardedBucket,
   isUnreadable,
   lastEdit,
   noSuchBucket,
@@ -177,7 +177,7 @@ export function createTrash(deps: TrashDependencies): Trash {
       if (secret === undefined) return await onNode(into)
       const { ref, encrypted, bucket } = await openBucket(deps, name, work)
       // Only a node may write a bucket with versioning or a quota.
-      if (ref !== undefined && isMarked(ref.metadata))
+      if (ref !== undefined && isGuardedBucket(ref.metadata))
         return await onNode(await sealLabel(secret, root, into))
       await encrypted.create(secret)
       return await purgeIfComplete(id, await restoreEntry(bucket(secret), entry, into), work)

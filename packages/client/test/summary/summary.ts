@@ -11,7 +11,7 @@ import {
   type SummaryInput,
   summarize
 } from '@cairn/client/internal'
-import { BACKUP_REPORT, encodeBackupReport } from '@cairn/core'
+import { encodeField } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { identity } from 'multiformats/hashes/identity'
 import { test } from 'uvu'
@@ -295,9 +295,14 @@ test('copies count as elsewhere only if each block has them', () => {
 
 test('the latest state is that of the name, unless a later one waits for its quorum', () => {
   const atMs = Date.UTC(2027, 1, 15, 12)
-  const report = encodeBackupReport(cidOf(1), { atMs, unread: 2, hidden: 0, allowShrink: false })
-  const ref = (name: string) =>
-    ({ name, root: cidOf(1), metadata: { [BACKUP_REPORT]: report } }) as unknown as Ref
+  const report = encodeField('backupReport', {
+    root: `${cidOf(1)}`,
+    atMs,
+    unread: 2,
+    hidden: 0,
+    allowShrink: false
+  })
+  const ref = (name: string) => ({ name, root: cidOf(1), metadata: { backup: report } }) as unknown as Ref
   const pin = (time: string, n: number) => ({ name: `docs@${time}`, root: cidOf(n) }) as Pin
   const latest = (status: Partial<NodeStatus>, refs: Ref[], pins: Pin[]) =>
     latestBackups({ refs, pins }, inputOf(status), atMs + 7_200_000).map(({ name, root }) => [name, root])

@@ -6,7 +6,7 @@
 import { CairnError } from '../base/errors.ts'
 import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
-import { LOG_MARK } from '../refs/rules/log-mark.ts'
+import { fieldOf, hasField, withFields } from '../refs/rules/metadata.ts'
 import {
   type BatchReply,
   failedReply,
@@ -18,15 +18,7 @@ import {
   type WriteBatch
 } from './batch.ts'
 import { compareAndSwap, type SwapAttempt } from './compare-and-swap.ts'
-import {
-  batchStatus,
-  DEDUP_KEY,
-  type DedupTable,
-  type RefVersion,
-  readDedup,
-  recordBatch,
-  writeDedup
-} from './dedup.ts'
+import { batchStatus, type DedupTable, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
 import type { BucketRecord, BucketRegister, LiveBucket, PreparedCommit, RequestTraits } from './ports.ts'
 
 /** Buckets whose last committed version is cached, at about 2 KiB each. */
@@ -82,7 +74,7 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
       const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
       const known = lastCommitted.get(name)
       // A record that names a log lacks its entries, and one with a lifetime may have expired.
-      const isUsable = known && !(LOG_MARK in known.metadata) && !known.lifetimeMs
+      const isUsable = known && !hasField(known.metadata, 'log') && !known.lifetimeMs
       const cached = isUsable && maySucceed(known) ? known : undefined
       lastCommitted.delete(name)
       try {
@@ -169,16 +161,16 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
   { ref, isCached, full }: SwapAttempt<LiveBucket<Ref>>
 ): Task<BatchReply[] | undefined> {
   const { name, batches, proposed } = round
-  const before = readDedup(ref.metadata[DEDUP_KEY], ref)
+  const before = readDedup(fieldOf(ref.metadata, 'dedup'), ref)
   const group = { name, batches, before, full, wasProposed: proposed.size > 0 }
   const decision = yield* decideGroup(traits, group, (requests) => prepare(ref, requests))
   const { newBatches, update, table, needsCommit, repliesAt } = decision
   if (!needsCommit) return isCached ? undefined : repliesAt(ref)
   const swap = (to: Update | 'same', dedup: string) => {
-    const metadata = { ...ref.metadata, [DEDUP_KEY]: dedup }
+    const metadata = withFields(ref.metadata, { dedup })
     return register.swap(name, { from: ref, to, metadata, reserve: full !== undefined })
   }
-  if (ref.metadata[DEDUP_KEY] === undefined) {
+  if (!hasField(ref.metadata, 'dedup')) {
     // Without a table, a conflict in the first commit would leave its outcome unknown.
     yield* swap('same', writeDedup(before))
     return undefined

@@ -4,8 +4,6 @@
  * and raise the floor. Invariant: a batch is new only if the table proves that it was never committed.
  */
 
-/** Key of the table in the ref's metadata. */
-export const DEDUP_KEY = 'dedup'
 /** The size limit of a metadata value. It holds about 25 sessions. */
 const TABLE_BYTES_MAX = 512
 const RADIX = 36

@@ -1,15 +1,15 @@
 /**
  * The last edit of a name, as its user sees it. One edit may take several commits, and a fold changes the
  * root but no object, so the history of roots does not show where an edit began. Commits record that in the
- * ref's metadata. Invariant: the mark is void once a writer that does not maintain it has changed the root.
+ * ref's metadata. Invariant: the field is void once a writer that does not maintain it has changed the root.
  */
+
+import { fieldOf, hasField, withFields } from '../refs/rules/metadata.ts'
 import { METADATA_MAX } from '../refs/rules/record.ts'
 import type { BucketMetadata } from './ports.ts'
 
-/** Metadata key. Its value is `ROOT_SEQUENCE EDIT_SEQUENCE TIME [STEP]`. */
-const EDIT_MARK = 'bucket.edit'
 /** Metadata keys that a commit may add after this one. */
-const LATER_MARKS = 3
+const LATER_KEYS = 3
 
 interface HistoryEntry {
   readonly sequence: number
@@ -36,11 +36,10 @@ export interface LastEdit extends Edit {
 
 export function lastEdit({ sequence, root, history, metadata }: EditedRef): LastEdit {
   const replaced = history.find((past) => `${past.root}` !== `${root}`)?.sequence ?? 0
-  const [, rootSequence, first, timeMs, step] =
-    /^(\d+) (\d+) (\d+)(?: (\S+))?$/.exec(metadata[EDIT_MARK] ?? '') ?? []
-  const isCurrent = Number(rootSequence) > replaced && Number(rootSequence) <= sequence
+  const edit = fieldOf(metadata, 'lastEdit')
+  const isCurrent = edit !== undefined && edit.rootSequence > replaced && edit.rootSequence <= sequence
   return isCurrent
-    ? { sequence: Number(first), timeMs: Number(timeMs), step }
+    ? { sequence: edit.sequence, timeMs: edit.timeMs, step: edit.step }
     : { sequence: replaced + 1, timeMs: 0 }
 }
 
@@ -53,13 +52,12 @@ export function withEdit(
   metadata: BucketMetadata,
   edit: Edit | undefined
 ): BucketMetadata {
-  if (!(EDIT_MARK in metadata) && Object.keys(metadata).length + LATER_MARKS >= METADATA_MAX) return metadata
+  if (!hasField(metadata, 'lastEdit') && Object.keys(metadata).length + LATER_KEYS >= METADATA_MAX)
+    return metadata
   const rootSequence = (from?.sequence ?? 0) + 1
   const last = from && (edit === undefined || edit.step !== undefined) ? lastEdit(from) : undefined
   const continues = last !== undefined && (edit === undefined || edit.step === last.step)
-  const { timeMs = 0, step = '' } = edit ?? last ?? {}
-  return {
-    ...metadata,
-    [EDIT_MARK]: `${rootSequence} ${continues ? last.sequence : rootSequence} ${timeMs} ${step}`.trim()
-  }
+  const { timeMs = 0, step } = edit ?? last ?? {}
+  const sequence = continues ? last.sequence : rootSequence
+  return withFields(metadata, { lastEdit: { rootSequence, sequence, timeMs, step } })
 }

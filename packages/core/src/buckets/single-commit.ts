@@ -5,16 +5,15 @@
  */
 import { CairnError } from '../base/errors.ts'
 import type { Runtime, Task } from '../base/task.ts'
-import { isMarked, writtenByNodesOnly } from '../refs/rules/bucket-guard.ts'
+import { isGuardedBucket, writtenByNodesOnly } from '../refs/rules/bucket-guard.ts'
+import { encodeField, fieldOf, withFields } from '../refs/rules/metadata.ts'
 import { fromRefName } from '../refs/rules/name.ts'
+import { METADATA_VALUE_BYTES_MAX } from '../refs/rules/record.ts'
 import { noSuchBucket, outcomeUnknown } from './batch.ts'
 import { compareAndSwap } from './compare-and-swap.ts'
-import { batchStatus, DEDUP_KEY, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
+import { batchStatus, type RefVersion, readDedup, recordBatch, writeDedup } from './dedup.ts'
 import type { BucketMetadata, BucketProposal, BucketRecord, BucketRegister, LiveBucket } from './ports.ts'
 
-/** Metadata key with the ids of the latest client commits, newest first, and its size limit. */
-const COMMIT_IDS = 'changes'
-const COMMIT_IDS_BYTES_MAX = 512
 /** The version of a name that has never existed. */
 export const NO_VERSION: RefVersion = { epoch: 0, sequence: 0 }
 
@@ -48,15 +47,15 @@ function* commitOnce<Ref extends BucketRecord, Update>(
       isIdempotent: true,
       freesSpace: () => freesSpace,
       *attempt({ ref, full }) {
-        const table = readDedup(ref?.metadata[DEDUP_KEY], ref ?? NO_VERSION)
+        const table = readDedup(fieldOf(ref?.metadata, 'dedup'), ref ?? NO_VERSION)
         const stamp = { session: id, serial: 0, base: base ?? table.version }
         const { type } = batchStatus(table, stamp)
-        if (type === 'committed' || ref?.metadata[COMMIT_IDS]?.split(' ').includes(id)) return 'done'
+        if (type === 'committed' || fieldOf(ref?.metadata, 'commitIds')?.includes(id)) return 'done'
         if (type === 'expired' && base !== undefined) return outcomeUnknown(name)
         const planned = yield* plan(ref)
         if (planned === 'done' || CairnError.is(planned)) return planned
         const dedup = writeDedup(recordBatch(table, stamp, 0n))
-        const metadata = { ...planned.metadata, [DEDUP_KEY]: dedup }
+        const metadata = withFields(planned.metadata, { dedup })
         try {
           yield* register.swap(name, { from: ref, to: planned.to, metadata, reserve: full !== undefined })
           return 'done'
@@ -136,7 +135,7 @@ export function* commitClientTree<Ref extends BucketRecord, Update>(
     inFlight: tree.resent ? base : undefined,
     freesSpace: tree.freesSpace,
     *plan(ref) {
-      if (ref?.root !== undefined && isMarked(ref.metadata)) return writtenByNodesOnly(name)
+      if (ref?.root !== undefined && isGuardedBucket(ref.metadata)) return writtenByNodesOnly(name)
       // The root alone is not enough: later writes can restore it.
       const { epoch, sequence } = ref ?? NO_VERSION
       const isAtBase = base === undefined || (base.epoch === epoch && base.sequence === sequence)
@@ -146,9 +145,9 @@ export function* commitClientTree<Ref extends BucketRecord, Update>(
         })
       }
       const metadata = ref?.root === undefined ? tree.metadata : ref.metadata
-      const ids = `${id} ${metadata[COMMIT_IDS] ?? ''} `
-      const listed = ids.slice(0, ids.lastIndexOf(' ', COMMIT_IDS_BYTES_MAX)).trim()
-      return { to: yield* tree.update(), metadata: { ...metadata, [COMMIT_IDS]: listed } }
+      const commitIds = [id, ...(fieldOf(metadata, 'commitIds') ?? [])]
+      while (encodeField('commitIds', commitIds).length > METADATA_VALUE_BYTES_MAX) commitIds.pop()
+      return { to: yield* tree.update(), metadata: withFields(metadata, { commitIds }) }
     }
   })
   if (result !== 'done') throw result

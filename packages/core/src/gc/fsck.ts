@@ -41,7 +41,8 @@ export type BlockFinding<N> =
 export function claimantsOfName(record: RefRecord, owner: PeerId, sha256: Crypto['sha256']): NameClaimants {
   const { uploads, past, hasOwnClaims } = adoptedUploads(record, owner)
   const own = claimantOf({ kind: 'ref', owner, id: record.id }, sha256)
-  const ofUploads = (ids: string[]) => ids.map((id) => claimantOf({ kind: 'upload', owner, id }, sha256))
+  const ofUploads = (ids: readonly string[]) =>
+    ids.map((id) => claimantOf({ kind: 'upload', owner, id }, sha256))
   // The claims of a claim group protect its members, but belong to the group's own name.
   const ofGroups = uploads
     .flatMap((id) => claimGroupOf(id) ?? [])

@@ -9,7 +9,8 @@ import {
   type NameClaimer,
   type RetentionFields
 } from '../refs/rules/claims.ts'
-import { hasPinMark, type RefRecord } from '../refs/rules/record.ts'
+import { hasField } from '../refs/rules/metadata.ts'
+import type { RefRecord } from '../refs/rules/record.ts'
 import { keptRoots } from '../refs/rules/retention.ts'
 import { isClaimGroupName } from '../refs/rules/system-names.ts'
 import type { Reach } from './fsck.ts'
@@ -54,7 +55,7 @@ export function describeRetention(
 
 function kindOf({ name, metadata }: RefRecord): Retention['kind'] {
   if (isClaimGroupName(name)) return 'claim-group'
-  return hasPinMark(metadata) ? 'pin' : 'name'
+  return hasField(metadata, 'pin') ? 'pin' : 'name'
 }
 
 /** A removal may copy the metadata of a damaged state. */

@@ -12,9 +12,10 @@ import { catchingUp } from './eligibility.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceRegistration, directoryBytes } from './registration.ts'
 import { createNodeRoster, type NodeRoster } from './roster.ts'
-import { hasMajorities, isOpening, needsAdoption, OPENING } from './rules/directory.ts'
+import { hasMajorities, isOpening, needsAdoption } from './rules/directory.ts'
 import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
+import { encodeFields, metadataEntries } from './rules/metadata.ts'
 import type { RefRecord } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import type { LoopbackContext, RefAction, RefContext, Refs } from './state.ts'
@@ -96,7 +97,7 @@ export function draftDirectory(
   const isAllowed = before === undefined ? mayCreate(refs, context, directory) : isAdopted(directory, before)
   // A rival shows that its writer has found the same condition met.
   if (!isAllowed && !recover && entry.rivals.length === 0) return { type: 'unknown' }
-  const metadata = before === undefined || recover ? [{ key: OPENING, value: '1' }] : []
+  const metadata = before === undefined || recover ? metadataEntries(encodeFields({ isOpening: true })) : []
   const view = { holders: context.holders, roster: rosterOf(refs), behind: catchingUp(refs) }
   const electorate = () =>
     nextConfiguration(view, entry.id, replicas, recover ? [] : (before?.electorate ?? []))

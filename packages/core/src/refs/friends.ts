@@ -10,7 +10,8 @@ import type { KeptMember } from '../membership/state.ts'
 import { type Holders, isAsleep, isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { type NodeRoster, rosterOrder } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
-import { ELECTORATE_MIN, hasPinMark, type RefRecord, refSlot } from './rules/record.ts'
+import { hasField } from './rules/metadata.ts'
+import { ELECTORATE_MIN, type RefRecord, refSlot } from './rules/record.ts'
 import { isSiblingOf, type RefTable } from './table.ts'
 
 /** Observed downtime halves in this much running time, ms. A week covers the habits of a household. */
@@ -151,7 +152,9 @@ export function needsFriendsConfiguration(
   const next = friendsConfiguration(view, record, electorate)
   // No ref is reconfigured for a sleeper, and none of the thousands of pins for a mere restart.
   const counts = (peer: PeerId) =>
-    hasPinMark(metadata) ? holders.standing.has(peer) : isPeerOnline(holders, peer) || isAsleep(holders, peer)
+    hasField(metadata, 'pin')
+      ? holders.standing.has(peer)
+      : isPeerOnline(holders, peer) || isAsleep(holders, peer)
   if (next.filter(counts).length > electorate.filter(counts).length) return true
   // A reconfiguration restarts a lifetime.
   if (lifetimeMs > 0) return false

@@ -6,8 +6,9 @@ import { friendsView, needsFriendsConfiguration, serversOf } from './friends.ts'
 import { hasQuorumOnline, openProposal } from './open-proposals.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
+import { hasField } from './rules/metadata.ts'
 import { soleVoterOf } from './rules/promotion.ts'
-import { hasPinMark, type RefRecord } from './rules/record.ts'
+import type { RefRecord } from './rules/record.ts'
 import type { RefAction, RefContext, Refs } from './state.ts'
 import { isStrandedPin } from './stranded-pins.ts'
 import { knownRef, mayHaveMoreVoters, onlineSlotLearners } from './table.ts'
@@ -114,7 +115,7 @@ function isReconfigurationDue(refs: Refs, { holders, nowMs }: RefContext, record
   if (isStrandedPin(roster, record)) return true
   // A removed name stays in the directory, and its voters decide whether it exists.
   if (root === undefined && (directory === undefined || !isListed(record))) return false
-  const isPin = hasPinMark(metadata)
+  const isPin = hasField(metadata, 'pin')
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
   if (isPin && owner !== table.self && lifetimeMs > 0) return false

@@ -9,7 +9,8 @@ import type { PeerId } from '../base/block.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
-import { hasPinMark, type RefRecord } from './rules/record.ts'
+import { hasField } from './rules/metadata.ts'
+import type { RefRecord } from './rules/record.ts'
 
 /** Whether too few of these voters are still among the network's nodes to form a quorum. */
 export function isQuorumGone(voters: RefRecord['voters'], nodes: { has(peer: PeerId): boolean }): boolean {
@@ -19,7 +20,7 @@ export function isQuorumGone(voters: RefRecord['voters'], nodes: { has(peer: Pee
 /** A removed pin counts too: without a quorum its removal is never final, and nothing is released. */
 export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord): boolean {
   const { metadata, electorate } = record
-  if (roster === undefined || !hasPinMark(metadata)) return false
+  if (roster === undefined || !hasField(metadata, 'pin')) return false
   return isQuorumGone([electorate], roster.nodes)
 }
 
@@ -29,6 +30,6 @@ export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord)
  */
 export function isStrandedExpiringPin(holders: Holders, record: RefRecord): boolean {
   const { root, metadata, lifetimeMs, electorate } = record
-  if (root === undefined || lifetimeMs === 0 || !hasPinMark(metadata)) return false
+  if (root === undefined || lifetimeMs === 0 || !hasField(metadata, 'pin')) return false
   return isQuorumGone([electorate], holders.standing) && onlineMembers(holders).length > 1
 }

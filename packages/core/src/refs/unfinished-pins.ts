@@ -9,14 +9,15 @@ import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { hasPinMark, type RefRecord } from './rules/record.ts'
+import { hasField } from './rules/metadata.ts'
+import type { RefRecord } from './rules/record.ts'
 import { isQuorumGone } from './stranded-pins.ts'
 
 /** The latest proposal that would create this pin, or create it again after a removal. */
 export function unfinishedPin({ best, rivals }: RefEntry): RefRecord | undefined {
   const proposal = rivals.at(-1)?.record
   if (proposal?.root === undefined || best?.record.root !== undefined) return undefined
-  if (!hasPinMark(proposal.metadata)) return undefined
+  if (!hasField(proposal.metadata, 'pin')) return undefined
   // A recovery outranks even a later removal, which has ended the claims that it relies on.
   return best === undefined || proposal.predecessors.includes(best.record.hash) ? proposal : undefined
 }

@@ -7,7 +7,7 @@ import type { PeerId } from '../base/block.ts'
 import { isBelowFloor, openGroups } from '../refs/rules/catch-up.ts'
 import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
-import { hasPinMark } from '../refs/rules/record.ts'
+import { hasField } from '../refs/rules/metadata.ts'
 import { DIRECTORY_NAME } from '../refs/rules/system-names.ts'
 import type { LocalRef } from '../refs/table.ts'
 
@@ -43,7 +43,7 @@ export function refProblems(
     const record = (entry.best ?? entry.rivals.at(-1))?.record
     if (record === undefined) continue
     const { owner, name, root, electorate, metadata } = record
-    if (hasPinMark(metadata)) continue
+    if (hasField(metadata, 'pin')) continue
     const isDirectory = name === DIRECTORY_NAME && root === undefined
     if (isDirectory && entry.best === undefined) continue
     const exists = isDirectory || entry.best?.record.root !== undefined

@@ -58,19 +58,19 @@ function flagOutpaced(fetches: Fetches, holders: Holders, queue: readonly Transf
   /** The time for the member's queue up to this position, if all blocks have the same size. */
   const delayAt = (peer: PeerId, position: number): number =>
     position / (slowRateOf(fetches, peer, nowMs) ?? 0)
-  let [position, marked] = [0, 0]
+  let [position, outpaced] = [0, 0]
   for (const { from, keys, purpose } of queue) {
     for (const key of purpose === 'read' ? keys.keys() : []) {
       const want = fetches.wants.byKey.get(key)
       if (++position === 1 || !want?.read || want.pending.size !== 1 || isForwarded(want)) continue
       const delays = actingHolders(holders, slotOf(key), want.replicas)
         .filter((peer) => !want.requestedFrom.has(peer))
-        .map((peer) => delayAt(peer, (fetches.loads.get(peer)?.pending ?? 0) + marked + 1))
+        .map((peer) => delayAt(peer, (fetches.loads.get(peer)?.pending ?? 0) + outpaced + 1))
       want.isOutpaced = delayAt(from, position) > READER_FACTOR * Math.min(...delays)
-      if (want.isOutpaced) marked++
+      if (want.isOutpaced) outpaced++
     }
   }
-  if (marked > 0) fetches.wakeMs = nowMs
+  if (outpaced > 0) fetches.wakeMs = nowMs
 }
 
 /** When a member last made progress that was asked for a block, or will be once its window has space. */

@@ -4,7 +4,6 @@ import { CairnError } from '../../src/base/errors.ts'
 import type { Runtime, Task } from '../../src/base/task.ts'
 import type { WriteBatch } from '../../src/buckets/batch.ts'
 import { createBatchCommitter } from '../../src/buckets/commit.ts'
-import { DEDUP_KEY } from '../../src/buckets/dedup.ts'
 
 /** Requests for the one key of a bucket. A delete requires that it exists. */
 type Request = 'put' | 'delete'
@@ -19,7 +18,7 @@ function createBucket() {
     epoch: 0,
     sequence: 1,
     root: 'absent',
-    metadata: { [DEDUP_KEY]: '0' } as Record<string, string>
+    metadata: { dedup: '0' } as Record<string, string>
   }
   const committer = createBatchCommitter<typeof ref, Request, string>({
     runtime: { nowMs: () => 0 } as Runtime,

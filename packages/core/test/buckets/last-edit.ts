@@ -23,7 +23,7 @@ edits('the commits of a step, folds and voter changes are one edit', () => {
   assert.is(lastEdit(commit(commit(folded, { timeMs: 7 }), { timeMs: 8 })).sequence, 8)
 })
 
-edits('the mark is void after another writer has changed the root, even back', () => {
+edits('the field is void after another writer has changed the root, even back', () => {
   const deleted = commit(PUT, { timeMs: 5, step: 'a' })
   const replaced = update(deleted, 'other')
   assert.equal(lastEdit(replaced), { sequence: 3, timeMs: 0 })
@@ -31,7 +31,7 @@ edits('the mark is void after another writer has changed the root, even back', (
   assert.is(lastEdit(commit(replaced, undefined)).sequence, 3)
 })
 
-edits("the mark never displaces the user's metadata", () => {
+edits("the field never displaces the user's metadata", () => {
   const metadata = Object.fromEntries(Array.from({ length: 15 }, (_, i) => [`key${i}`, '']))
   assert.equal(withEdit(PUT, metadata, { timeMs: 1 }), metadata)
 })

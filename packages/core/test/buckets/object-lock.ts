@@ -4,7 +4,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CairnError } from '../../src/base/errors.ts'
 import { agreeOnTime, nearestAgreedTime } from '../../src/buckets/agreed-time.ts'
-import { guardRefUpdate, RULES_MARK } from '../../src/refs/rules/bucket-guard.ts'
+import { guardRefUpdate } from '../../src/refs/rules/bucket-guard.ts'
 
 const lock = suite('object lock in the core')
 
@@ -28,30 +28,34 @@ lock('two clocks that disagree do not replace the time that three agreed on', ()
   assert.is(nearestAgreedTime(1_000, { earliestMs: 5, latestMs: 5 }), 5)
 })
 
-const bucket = (mark: string) => ({
+const bucket = (rules: string) => ({
   name: 'vault',
   epoch: 0,
   sequence: 1,
   root: Uint8Array.of(1) as Uint8Array | undefined,
   lifetimeMs: 0,
-  metadata: [{ key: RULES_MARK, value: mark }]
+  metadata: [{ key: 'bucket.rules', value: rules }]
 })
 
-lock('only a commit moves a marked ref, and only a commit removes a locked one', () => {
-  const isRefused = (mark: string, change: Partial<ReturnType<typeof bucket>>, isCommit = false): boolean => {
+lock('only a commit moves a guarded ref, and only a commit removes a locked one', () => {
+  const isRefused = (
+    rules: string,
+    change: Partial<ReturnType<typeof bucket>>,
+    isCommit = false
+  ): boolean => {
     try {
-      guardRefUpdate(bucket(mark), { ...bucket(mark), ...change }, isCommit)
+      guardRefUpdate(bucket(rules), { ...bucket(rules), ...change }, isCommit)
       return false
     } catch (error) {
       if (!CairnError.is(error, 'OBJECT_LOCKED')) throw error
       return true
     }
   }
-  for (const mark of ['quota', 'versioning', 'lock', 'of a later release']) {
+  for (const rules of ['quota', 'versioning', 'lock', 'of a later release']) {
     for (const change of [{ root: Uint8Array.of(2) }, { lifetimeMs: 1 }, { metadata: [] }, bucket('none')])
-      assert.equal([isRefused(mark, change), isRefused(mark, change, true)], [true, false])
-    assert.not(isRefused(mark, { metadata: [...bucket(mark).metadata, { key: 'note', value: '' }] }))
-    assert.is(isRefused(mark, { root: undefined }), mark !== 'quota' && mark !== 'versioning')
+      assert.equal([isRefused(rules, change), isRefused(rules, change, true)], [true, false])
+    assert.not(isRefused(rules, { metadata: [...bucket(rules).metadata, { key: 'note', value: '' }] }))
+    assert.is(isRefused(rules, { root: undefined }), rules !== 'quota' && rules !== 'versioning')
   }
 })
 

@@ -1,13 +1,13 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { INLINE_MARK, isInline } from '../../src/migrations/inline-records.ts'
+import { isInline } from '../../src/migrations/inline-records.ts'
 import { record } from '../support/refs.ts'
 
 test('only the record that set the mark is inline, and not a later one that has copied it', () => {
-  const metadata = [{ key: INLINE_MARK, value: '2' }]
+  const metadata = [{ key: 'inline', value: '2' }]
   const first = record([], {})
-  const marked = record([first], { metadata })
-  assert.equal([first, marked, record([marked], { metadata })].map(isInline), [false, true, false])
+  const flagged = record([first], { metadata })
+  assert.equal([first, flagged, record([flagged], { metadata })].map(isInline), [false, true, false])
 })
 
 test.run()

@@ -13,7 +13,6 @@ import {
   withDowntime
 } from '../../src/refs/friends.ts'
 import { createNodeRoster, updateRoster } from '../../src/refs/roster.ts'
-import { PIN_MARK } from '../../src/refs/rules/record.ts'
 import type { RefTable } from '../../src/refs/table.ts'
 
 const NODES = ['ann', 'server', 'bob', 'cat', 'dan'] as PeerId[]
@@ -102,7 +101,7 @@ friends('other voters are replaced, unless that needs sleeping nodes or restarts
   setState(view, [BOB, CAT], 'dead')
   assert.not(isDue(view, [ANN, BOB, CAT]))
   assert.ok(isDue(view, [ANN, SERVER, BOB]))
-  assert.not(isDue(view, [ANN, SERVER, BOB], { metadata: [{ key: PIN_MARK, value: '1' }] }))
+  assert.not(isDue(view, [ANN, SERVER, BOB], { metadata: [{ key: 'pin', value: '1' }] }))
 })
 
 friends('two machines of one person that update a name both vote on it', () => {

@@ -4,7 +4,6 @@ import * as assert from 'uvu/assert'
 import { removeExpiredMembers } from '../../src/placement/holders.ts'
 import { onRefEvent, refsTick } from '../../src/refs/refs.ts'
 import { mergeEntry, RIVALS_MAX } from '../../src/refs/rules/entry.ts'
-import { PIN_MARK } from '../../src/refs/rules/record.ts'
 import type { Refs } from '../../src/refs/state.ts'
 import type { LocalRef } from '../../src/refs/table.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
@@ -183,7 +182,7 @@ updating('a failing reconfiguration backs off', () => {
 updating('one node reconfigures a pin after the repair delay, unless the pin expires', () => {
   const at = world(5)
   const pins = [0, 90_000].map((lifetimeMs) => {
-    const metadata = [{ key: PIN_MARK, value: '1' }]
+    const metadata = [{ key: 'pin', value: '1' }]
     const want = { owner: SHARED, name: `pin-${lifetimeMs}`, root: Uint8Array.of(1), lifetimeMs, metadata }
     const pin = draftOf(at, 0, want) as RefRecord
     assert.is(propose(at, 0, pin), 'acknowledged')
@@ -204,7 +203,7 @@ updating('one node reconfigures a pin after the repair delay, unless the pin exp
 
 updating("a node's own pins, as in a public network, also wait for the repair delay", () => {
   const at = world(5)
-  const metadata = [{ key: PIN_MARK, value: '1' }]
+  const metadata = [{ key: 'pin', value: '1' }]
   const pin = draftOf(at, 0, { owner: peer(0), name: 'pin', root: Uint8Array.of(1), metadata }) as RefRecord
   assert.is(propose(at, 0, pin), 'acknowledged')
   become(at.holders, Number(pin.electorate.find((id) => id !== peer(0))?.slice(5)), { state: 'dead' })
@@ -270,7 +269,7 @@ updating('a name created by the founder alone gets the joining nodes as voters',
   const at = world(3)
   at.holders = holdersOf(1)
   const names = ['keys', 'pin'].map((name) => {
-    const metadata = name === 'keys' ? [] : [{ key: PIN_MARK, value: '1' }]
+    const metadata = name === 'keys' ? [] : [{ key: 'pin', value: '1' }]
     const want = { owner: SHARED, name, root: Uint8Array.of(1), metadata }
     assert.is(propose(at, 0, draftOf(at, 0, want) as RefRecord), 'acknowledged')
     return name

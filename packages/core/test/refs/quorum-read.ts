@@ -1,7 +1,6 @@
 import type { RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { INLINE_MARK } from '../../src/migrations/inline-records.ts'
 import { onRefEvent, refsTick } from '../../src/refs/refs.ts'
 import { refId } from '../../src/refs/rules/record.ts'
 import type { Refs } from '../../src/refs/state.ts'
@@ -132,7 +131,7 @@ reading(
     for (const isInline of [true, false]) {
       const at = world(3)
       set(at, 0, 1)
-      const metadata = isInline ? [{ key: INLINE_MARK, value: '2' }] : []
+      const metadata = isInline ? [{ key: 'inline', value: '2' }] : []
       const want = { owner: OWNER, name: 'photos', root: Uint8Array.of(2) }
       const lost = draftOf(at, 0, { ...want, metadata }) as RefRecord
       proposeApart(at, [[0, lost]])

@@ -1,7 +1,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { KnownRef, RefEntry } from '../../src/refs/rules/entry.ts'
-import { PIN_MARK, type RefRecord } from '../../src/refs/rules/record.ts'
+import type { RefRecord } from '../../src/refs/rules/record.ts'
 import { DIRECTORY_NAME } from '../../src/refs/rules/system-names.ts'
 import { refProblems } from '../../src/safety/quorums.ts'
 import { peer } from '../support/data.ts'
@@ -24,7 +24,7 @@ quorums('a ref has no quorum unless more than half of its voters are online', ()
 })
 
 quorums('pins and removed names need no quorum', () => {
-  assert.equal(problems(3, 1, { metadata: [{ key: PIN_MARK, value: '' }] }), [])
+  assert.equal(problems(3, 1, { metadata: [{ key: 'pin', value: '' }] }), [])
   assert.equal(problems(3, 1, { root: undefined }), [])
 })
 

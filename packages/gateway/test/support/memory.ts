@@ -3,10 +3,10 @@ import { createHash } from 'node:crypto'
 import {
   type Applied,
   type BucketSnapshot,
+  bucketRulesOf,
   cidOf,
   decodeSettings,
   encodeSettings,
-  rulesMarkOf,
   SETTINGS_KEY,
   transact,
   USAGE_KEY,
@@ -110,7 +110,8 @@ export function createMemoryBuckets(now = () => Date.now()): Buckets {
         update(decodeSettings(at(name).objects.get(SETTINGS_KEY))),
         Date.now()
       )
-      if (rulesMarkOf(decodeSettings(attributes)) !== undefined) await api.change(name, [{ key: USAGE_KEY }])
+      if (bucketRulesOf(decodeSettings(attributes)) !== undefined)
+        await api.change(name, [{ key: USAGE_KEY }])
       await api.change(name, [
         { key: SETTINGS_KEY, object: { ...attributes, cid: cidOf(new Uint8Array(0)), size: 0 } }
       ])

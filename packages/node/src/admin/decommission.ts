@@ -9,6 +9,7 @@ import {
   CairnError,
   counted,
   type Departure,
+  fieldOf,
   handOverVotes,
   isClaimGroupName,
   mayLeave,
@@ -184,7 +185,9 @@ async function namesAbove(shell: DecommissionDeps, copies: number): Promise<stri
   const refs = await shell.refs.list()
   const short = refs.filter(({ name, replicas }) => !isClaimGroupName(name) && replicas > copies)
   if (short.length === 0) return ''
-  const named = short.slice(0, NAMES_SHOWN_MAX).map(({ name, metadata }) => metadata.title ?? name)
+  const named = short
+    .slice(0, NAMES_SHOWN_MAX)
+    .map(({ name, metadata }) => fieldOf(metadata, 'title') ?? name)
   const more = short.length > named.length ? ` and ${short.length - named.length} more` : ''
   return ` (${named.join(', ')}${more})`
 }

@@ -3,7 +3,7 @@
  * acknowledged only once they and its record are durable on a quorum.
  */
 import { type Block, isInlined, linksOf, type Transaction } from '@cairn/blocks'
-import { CairnError, type Edit, isUnreadable, LOG_MARK, noSuchBucket, RULES_MARK } from '@cairn/core'
+import { CairnError, type Edit, hasField, isUnreadable, noSuchBucket } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefRequest, RefView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
@@ -42,7 +42,7 @@ export interface Update extends Omit<NewRoot, 'before' | 'reserve' | 'foldsLog'>
   /** Undefined for background work. */
   readonly edit?: Edit | undefined
   /** Changes to the ref's metadata. */
-  readonly marks?: Transaction['marks']
+  readonly fields?: Transaction['fields']
 }
 
 /** The result of a read. An expired bucket has no root, like a deleted one. */
@@ -73,7 +73,7 @@ export function createBucketRefs({ refs, reads, claimer }: BucketRefsDeps): Buck
   const bucketRefs: BucketRefs = {
     async readLatest(name) {
       const found = await bucketRefs.readRecord(name)
-      if (found === undefined || !(LOG_MARK in found.metadata)) return found
+      if (found === undefined || !hasField(found.metadata, 'log')) return found
       return await refs.get({ owner: claimer.id, name }, { latest: true })
     },
     async readRecord(name) {
@@ -109,7 +109,7 @@ export function createBucketRefs({ refs, reads, claimer }: BucketRefsDeps): Buck
         graceful: files.some(({ bytes }) => bytes !== undefined)
       }
       // A lifetime would end the bucket's versions and locks with it.
-      const lifetime = request.metadata?.[RULES_MARK] === undefined ? {} : { lifetimeMs: 0 }
+      const lifetime = hasField(request.metadata, 'rules') ? { lifetimeMs: 0 } : {}
       const update = { ...request, ...lifetime, root: roots.root, settle: true }
       return refs.set(name, update, claimer, { added, bucket: true, foldsLog })
     }

@@ -5,13 +5,20 @@
 import {
   createExpirySearch,
   decodeSettings,
-  LIFECYCLE_MARK,
   openRequest,
   runTask,
   SETTINGS_KEY,
   VERSIONS_PREFIX
 } from '@cairn/blocks'
-import { CairnError, createLru, distancesOf, fromRefName, isClaimGroupName, toRefName } from '@cairn/core'
+import {
+  CairnError,
+  createLru,
+  distancesOf,
+  fromRefName,
+  hasField,
+  isClaimGroupName,
+  toRefName
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, GetOptions, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -27,7 +34,7 @@ import type { Shell } from '../shell/shell.ts'
 import { createBucketRefs, requireBucket } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { withLossChecks } from './damaged-base.ts'
-import { markDefaultEncryption } from './encryption-mark.ts'
+import { recordDefaultEncryption } from './encryption-field.ts'
 import { withDirectUploads } from './file-claims.ts'
 import { firstTree } from './first-tree.ts'
 import { createFlattener } from './flatten.ts'
@@ -98,7 +105,7 @@ export function createBuckets(
     withLossChecks(shell, ref, await trees.open(ref, signal))
 
   const { folded, foldAll } = startFolds(shell, bucketRefs, committer, (record) =>
-    markDefaultEncryption(shell, bucketRefs, record)
+    recordDefaultEncryption(shell, bucketRefs, record)
   )
 
   const create: MinCopiesParts['create'] = async (typed, options, minCopies) => {
@@ -211,7 +218,7 @@ export function createBuckets(
     buckets,
     names: async () =>
       (await refs.list(claimer.id)).flatMap(
-        (ref) => (LIFECYCLE_MARK in ref.metadata && bucketOf(ref)?.name) || []
+        (ref) => (hasField(ref.metadata, 'hasLifecycle') && bucketOf(ref)?.name) || []
       ),
     agreedTime: clocks.agreedTime,
     hasTrustedPeers: () => claimer.shared && clocks.hasPeers(),

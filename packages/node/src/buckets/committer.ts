@@ -11,11 +11,9 @@ import {
   REQUEST_TRAITS,
   runTask,
   systemRuntime,
-  transact,
-  withMarks
+  transact
 } from '@cairn/blocks'
 import {
-  BUCKET_CREATED,
   type BucketLeader,
   type BucketProposal,
   type BucketRegister,
@@ -24,12 +22,14 @@ import {
   commitCreation,
   commitRemoval,
   createBucketLeader,
+  encodeFields,
+  hasField,
   horizonWindowMs,
-  LOG_MARK,
   leaderView,
   omitUndefined,
   type PreparedCommit,
   withEdit,
+  withLeadingFields,
   withoutHorizon,
   withTrailingHorizon
 } from '@cairn/core'
@@ -46,7 +46,7 @@ import { createForwardedPayloads } from './forwarded-payloads.ts'
 import { createBatchTransport, type ForwardingDeps } from './forwarding.ts'
 import { io } from './io.ts'
 import { createNodeBucketLog, type LogDeps, type NodeBucketLog } from './log.ts'
-import { type BucketRef, type BucketTree, type BucketTrees, sinceMarkOf } from './trees.ts'
+import { type BucketRef, type BucketTree, type BucketTrees, sinceFieldOf } from './trees.ts'
 
 type CommitterDeps = FileClaimsDeps & ForwardingDeps & LogDeps
 
@@ -104,7 +104,7 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
     isLocal: (changes) =>
       !shell.claimer.shared || changes.some(({ object }) => object !== undefined && isEncrypted(object.cid))
   })
-  const newMetadata = () => ({ [BUCKET_CREATED]: `${Date.now()}`, by: shell.id })
+  const newMetadata = () => encodeFields({ createdMs: Date.now(), createdBy: shell.id })
   return {
     log,
     async change(name, request) {
@@ -119,10 +119,10 @@ export function createCommitter(shell: CommitterDeps, parts: CommitterParts): Co
         return false
       const empty = (former: RefRecordView | undefined) =>
         io(
-          build(former).then(({ root, blocks, marks = {}, minCopies }) => ({
+          build(former).then(({ root, blocks, fields = {}, minCopies }) => ({
             root,
             nodes: blocks,
-            marks,
+            fields,
             minCopies,
             edit: { timeMs: Date.now() }
           }))
@@ -153,16 +153,16 @@ async function prepare(
   const admitted = requests.map((changes, i) => (mismatches[i] === undefined ? changes : []))
   const transaction = await transact(tree, admitted, nowMs)
   const refused = transaction.outcomes.map((outcome, i) => mismatches[i] ?? outcome)
-  const since = tree.root.equals(ref.root) ? {} : sinceMarkOf(ref, nowMs)
+  const since = tree.root.equals(ref.root) ? {} : sinceFieldOf(ref, nowMs)
   const { root, blocks: nodes } = await trees.change(tree, transaction.changes)
   const isSame = root.equals(tree.root)
   const accepted = requests.filter((_, i) => typeof refused[i] !== 'object')
   const claims = await claimsOfFiles(shell, { ref, tree, accepted, added: isSame ? [] : transaction.added })
   if (isSame) return { refused, update: undefined }
   const edit = editOf(transaction.changes, Date.now())
-  const marks = { ...transaction.marks, ...since }
+  const fields = { ...transaction.fields, ...since }
   const minCopies = needMinCopies(accepted)
-  return { refused, update: { root, nodes, ...claims, edit, isOverBase: tree.isOverBase, marks, minCopies } }
+  return { refused, update: { root, nodes, ...claims, edit, isOverBase: tree.isOverBase, fields, minCopies } }
 }
 
 /** The bucket may have been re-created since the file was stored. That must not fail the other callers. */
@@ -194,21 +194,21 @@ async function swap(
     isOverBase,
     hasUploads = false,
     edit,
-    marks = {},
+    fields = {},
     ...update
   }: Update = to === 'same' ? { root: before as CID, nodes: [] } : to
   // Buckets retain no earlier versions, so that deleting frees space.
   const retention = before === undefined ? { keep: 0 } : {}
   const roots = { ...update, before: before ?? update.root, reserve, foldsLog: true }
-  const marked = withMarks(to === 'same' ? metadata : withEdit(from, metadata, edit), marks)
+  const next = withLeadingFields(to === 'same' ? metadata : withEdit(from, metadata, edit), fields)
   const clock = { nowMs: Date.now(), windowMs: horizonWindowMs(shell.core.config) }
   const after = await refs.point(name, roots, {
     ...request,
     ...retention,
     metadata:
-      from === undefined || LOG_MARK in marked
-        ? withoutHorizon(marked)
-        : withTrailingHorizon(from, marked, { ...clock, hasUploads })
+      from === undefined || hasField(next, 'log')
+        ? withoutHorizon(next)
+        : withTrailingHorizon(from, next, { ...clock, hasUploads })
   })
   if (isOverBase === true) onOverlay(name)
   return { ...after, root: update.root }

@@ -11,7 +11,7 @@ import {
   NO_USAGE,
   SETTINGS_KEY
 } from '@cairn/blocks'
-import { CairnError, DEFAULT_ENCRYPTION_MARK, expiredEncryption, PLAIN_MARK } from '@cairn/core'
+import { CairnError, expiredEncryption, type FieldChanges } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -22,7 +22,7 @@ export interface FirstTree {
   root: CID
   blocks: readonly Block[]
   /** For the ref's metadata. */
-  marks?: Readonly<Record<string, string>>
+  fields?: FieldChanges
 }
 
 /** @param former the name's last record @throws CairnError WRONG_SECRET */
@@ -48,11 +48,10 @@ export async function firstTree(
 async function plainTree(name: string, hasDefaultEncryption: boolean): Promise<FirstTree> {
   const block = emptyBucket()
   const changes = [countersChange({ usage: NO_USAGE, salt: crc32(name).toString(16) }, EMPTY_FILE)]
-  const marks: Record<string, string> = { [PLAIN_MARK]: '1' }
+  const fields: FieldChanges = { isPlain: true, ...(hasDefaultEncryption && SSE_S3) }
   if (hasDefaultEncryption) {
     const object = { ...encodeSettings(SSE_S3, Date.now()), cid: EMPTY_FILE, size: 0 }
     changes.unshift({ key: SETTINGS_KEY, object })
-    marks[DEFAULT_ENCRYPTION_MARK] = SSE_S3.defaultEncryption
   }
-  return { ...(await applyChanges(block.cid, changes, async () => block.bytes)), marks }
+  return { ...(await applyChanges(block.cid, changes, async () => block.bytes)), fields }
 }

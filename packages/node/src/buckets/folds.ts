@@ -7,10 +7,10 @@ import { FOLD_KEY, IDLE_MS, isDeltaBlock, runTask } from '@cairn/blocks'
 import {
   CairnError,
   createRefWorklist,
-  DEDUP_KEY,
   type Decoded,
+  fieldOf,
   fromRefName,
-  logMarkOf,
+  hasField,
   members,
   oneOf,
   onlineSlotLearners,
@@ -83,7 +83,7 @@ export function startFolds(
   /** Gives way once somebody else writes: those commits go on with the fold. */
   const foldIdle = async ({ name, root, metadata }: RefRecord): Promise<void> => {
     if (!(await isDelta(CID.decode(root as Uint8Array)))) return
-    if (logMarkOf(metadata) && (await runTask(log.read(name)))?.log?.entries.length) return
+    if (fieldOf(metadata, 'log') && (await runTask(log.read(name)))?.log?.entries.length) return
     for (let ref = await latest(name); await isDelta(ref.root); ) {
       const before = ref
       await step(name)
@@ -135,7 +135,7 @@ export function startFolds(
       try {
         if (await hasExpired(record)) continue
         const cid = CID.decode(root as Uint8Array)
-        if (!logMarkOf(metadata) && !(await isDelta(cid, AbortSignal.timeout(PROBE_MS)))) continue
+        if (!fieldOf(metadata, 'log') && !(await isDelta(cid, AbortSignal.timeout(PROBE_MS)))) continue
         if ((await foldNow(name)) === undefined) state = 'running'
       } catch (error) {
         if (hasStopped(shell)) return 'failed'
@@ -164,7 +164,7 @@ export function startFolds(
     },
     async folded(found) {
       const { owner, name, root, metadata } = found
-      if (root === undefined || owner !== shell.claimer.id || metadata[DEDUP_KEY] === undefined) return found
+      if (root === undefined || owner !== shell.claimer.id || !hasField(metadata, 'dedup')) return found
       // A root that this node cannot read is passed on: a reader of trees refuses a delta by itself.
       if (!(await isDelta(root, AbortSignal.timeout(PROBE_MS)).catch(() => false))) return found
       const ref = await foldNow(name)
@@ -176,7 +176,7 @@ export function startFolds(
   }
 }
 
-const foldedOf = ({ metadata }: BucketRef): number => logMarkOf(metadata)?.folded ?? 0
+const foldedOf = ({ metadata }: BucketRef): number => fieldOf(metadata, 'log')?.folded ?? 0
 
 /** Only private networks write deltas, and not while space is short, because only a fold frees any. */
 export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {
@@ -187,7 +187,7 @@ export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {
 
 function isLedBucket({ id, claimer, core }: FoldsDeps, record: RefRecord): boolean {
   if (record.root === undefined || record.owner !== claimer.id) return false
-  if (!record.metadata.some(({ key }) => key === DEDUP_KEY)) return false
+  if (!hasField(record.metadata, 'dedup')) return false
   return onlineSlotLearners(core.refs.table, core.holders, record.id)[0] === id
 }
 

@@ -2,8 +2,7 @@
  * Plain buckets as this node last knew them, so that a write needs no read before its commit. The commit
  * checks everything again, and claims the blocks again if the horizon has passed an outdated sequence.
  */
-import { LIFECYCLE_MARK } from '@cairn/blocks'
-import { CairnError, createLru, DEFAULT_ENCRYPTION_MARK, logMarkOf, RULES_MARK, toRefName } from '@cairn/core'
+import { CairnError, createLru, fieldOf, hasField, toRefName } from '@cairn/core'
 import type { KnownBucket } from '../api/buckets.ts'
 import type { UploadTarget } from '../api/files.ts'
 import { inlineLimit } from '../files/inline.ts'
@@ -40,12 +39,12 @@ export function createKnownBuckets(
     async find(typed) {
       try {
         const ref = shell.claimer.shared ? refs.local(toRefName(typed)) : undefined
-        if (ref === undefined || DEFAULT_ENCRYPTION_MARK in ref.metadata) return undefined
+        if (ref === undefined || hasField(ref.metadata, 'defaultEncryption')) return undefined
         // Only plain buckets have a log. Reading the root could cost a round trip after each checkpoint.
-        if (!logMarkOf(ref.metadata) && (await trees.secretOf(ref)) !== undefined) return undefined
+        if (!fieldOf(ref.metadata, 'log') && (await trees.secretOf(ref)) !== undefined) return undefined
         return {
-          hasLifecycle: LIFECYCLE_MARK in ref.metadata,
-          mayHaveQuota: RULES_MARK in ref.metadata,
+          hasLifecycle: hasField(ref.metadata, 'hasLifecycle'),
+          mayHaveQuota: hasField(ref.metadata, 'rules'),
           inlinedBytesMax: inlineLimit(shell),
           uploadTarget: () => trustedTarget(ref)
         }

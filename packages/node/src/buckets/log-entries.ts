@@ -11,12 +11,13 @@ import {
 } from '@cairn/blocks'
 import {
   claimSequence,
-  DAMAGED_MARK,
+  fieldOf,
+  hasField,
+  includesFields,
   internalRefKind,
   isAboveHorizon,
   isUnreadable,
   type LogEntry,
-  logMarkOf,
   majorityOf,
   type PreparedCommit,
   refId
@@ -57,10 +58,10 @@ export async function isLoggable(
   const { claimer } = shell
   // Nodes watch the roots of internal buckets, and each state of a name that retains earlier ones is a root.
   if (!claimer.shared || internalRefKind(ref.name) !== undefined || ref.keep > 0) return false
-  if (ref.lifetimeMs > 0 || DAMAGED_MARK in ref.metadata) return false
+  if (ref.lifetimeMs > 0 || hasField(ref.metadata, 'damage')) return false
   if (requests.some((changes) => changes.some(needsRecord))) return false
   // An entry is certain to reach only the log's quorum.
-  const quorum = logMarkOf(ref.metadata)?.quorum ?? Number.POSITIVE_INFINITY
+  const quorum = fieldOf(ref.metadata, 'log')?.quorum ?? Number.POSITIVE_INFINITY
   const copies = Math.min(quorum, majorityOf(ref.electorate))
   if (needMinCopies(requests) && copies < minimumOf(shell, ref.replicas)) return false
   // A step of a fold is no reason to open a log.
@@ -82,8 +83,8 @@ export async function decide(
   requests: readonly Request[]
 ): Promise<PreparedCommit<Changes> | undefined> {
   const [tree, nowMs] = await Promise.all([parts.trees.open(ref), parts.nowMs()])
-  const { changes, added, outcomes: refused, marks } = await transact(tree, requests, nowMs)
-  if (Object.entries(marks).some(([key, value]) => ref.metadata[key] !== value)) return undefined
+  const { changes, added, outcomes: refused, fields } = await transact(tree, requests, nowMs)
+  if (!includesFields(ref.metadata, fields)) return undefined
   const accepted = requests.filter((_, i) => typeof refused[i] !== 'object')
   const own = { sequence: claimSequence(ref) + 1, replicas: ref.replicas }
   const uploads = new Map(accepted.flat().map(({ object, claimedAt }) => [object?.cid, claimedAt]))
@@ -149,7 +150,7 @@ export async function fold(
   )
   if (root.equals(ref.root)) return 'same'
   // After a forced recovery, the blocks may be lost like any others.
-  const isRecovery = logMarkOf(ref.metadata)?.epoch !== ref.epoch
+  const isRecovery = fieldOf(ref.metadata, 'log')?.epoch !== ref.epoch
   const files =
     inDoubt === 0 || isRecovery ? [] : await blocksOf(shell, payloadsIn(entries.slice(-inDoubt), changes))
   return { root, nodes, files, edit: editOf(all, Date.now()) }

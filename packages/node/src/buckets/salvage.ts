@@ -1,7 +1,7 @@
 /**
- * Search for the lost blocks of a name. A damaged name is marked, so that updates and garbage collection pass
- * over those blocks, and a damaged bucket gets a tree that records its losses. Both are ordinary updates by
- * compare-and-swap, and repeating them changes nothing.
+ * Search for the lost blocks of a name. A damaged name is flagged, so that updates and garbage collection
+ * pass over those blocks, and a damaged bucket gets a tree that records its losses. Both are ordinary updates
+ * by compare-and-swap, and repeating them changes nothing.
  */
 import { setImmediate as othersFirst } from 'node:timers/promises'
 import {
@@ -19,30 +19,26 @@ import {
   openPart,
   readNode,
   retryConflicts,
-  salvageBucket,
-  withMarks
+  salvageBucket
 } from '@cairn/blocks'
 import {
-  ACCEPTED_MARK,
-  acceptanceMarks,
+  acceptanceFields,
   areLossesAccepted,
-  BUCKET_CREATED,
   CairnError,
-  COUNTED_MARK,
   claimantOf,
-  DAMAGED_MARK,
-  DEDUP_KEY,
+  type FieldChanges,
+  fieldOf,
   fromRefName,
   groupOfPin,
+  hasField,
+  includesFields,
   isClaimGroupName,
   isDamageAccepted,
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
-  PIN_MARK,
-  PLAIN_MARK,
-  RULES_MARK,
-  refId
+  refId,
+  withLeadingFields
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { SalvageOptions } from '../api/buckets.ts'
@@ -53,7 +49,7 @@ import { createFiles } from '../files/files.ts'
 import { createClaimGroups, storedEntries } from '../names/claim-groups.ts'
 import { type LossScan, withLossScan } from '../names/loss-scan.ts'
 import { setPinRef } from '../names/pin-updates.ts'
-import { withReplacedMark } from '../names/replacement-time.ts'
+import { withReplacedField } from '../names/replacement-time.ts'
 import { ownKey } from '../shell/own-keys.ts'
 import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -68,9 +64,7 @@ export type SalvageDeps = CredentialCopyDeps &
 
 type Salvaged = Losses & Pick<Damage, 'earlier'>
 
-type Marks = Readonly<Record<string, string | undefined>>
-
-const NO_MARKS: Marks = { [DAMAGED_MARK]: undefined, [ACCEPTED_MARK]: undefined }
+const UNDAMAGED: FieldChanges = { damage: undefined, acceptedLosses: undefined }
 
 interface Job extends SalvageOptions {
   readonly shell: SalvageDeps
@@ -117,7 +111,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
     const message = `the losses of ${fromRefName(name)} were not recorded: other updates kept intervening`
     throw new CairnError('BUSY', message, { hint: 'pause its writers, and repeat the command', cause })
   })
-  // The claims of a backup state are its group's, which no listing shows, so the group is marked with it.
+  // The claims of a backup state are its group's, which no listing shows, so the group is flagged with it.
   if (group !== undefined && (await isGroupOutdated(job, { owner, name: group }, name)))
     await salvage(shell, refs, group, options)
   // The scan does not count the files below a node that was lost and has been rebuilt.
@@ -125,23 +119,23 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
   return { ...losses, blocks, isNew: job.isNew && blocks > 0 }
 }
 
-/** Whether a group's mark differs from that of the scanned pin, or the group has lost the pin's entry. */
+/** Whether a group's flag differs from that of the scanned pin, or the group has lost the pin's entry. */
 async function isGroupOutdated({ shell, scan, gone }: Job, group: RefName, pin: string): Promise<boolean> {
   const ref = await shell.refs.get(group)
   if (ref === undefined) return false // the review of backup states creates it again
-  const isMarked = DAMAGED_MARK in ref.metadata
-  if (isMarked !== scan.count() > 0) return true
+  const isFlagged = hasField(ref.metadata, 'damage')
+  if (isFlagged !== scan.count() > 0) return true
   return !(await storedEntries(shell, ref.root, gone)).some((entry) => entry.pin === pin)
 }
 
 async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   const { shell, scan } = job
-  const isMarked = DAMAGED_MARK in found.metadata
-  if (scan.count() === 0 && !isMarked) return noLosses()
+  const isFlagged = hasField(found.metadata, 'damage')
+  if (scan.count() === 0 && !isFlagged) return noLosses()
   // A pin's root never changes, and other keys' names cannot be signed here.
   const isOwn = ownKey(shell, found.owner) !== undefined
-  const ref = isOwn ? await setMarks(job, found, damageMarks(job)) : found
-  job.isNew ||= isOwn && (!isMarked || exceedsAcceptance(job, found))
+  const ref = isOwn ? await setFields(job, found, damageFields(job)) : found
+  job.isNew ||= isOwn && (!isFlagged || exceedsAcceptance(job, found))
   job.states = await earlierStatesOf(shell, ref)
   const earlier = await readableState(job, ref.root)
   // The first write by key makes a directory a bucket. If that write is lost, the directory is what remains.
@@ -151,7 +145,7 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   const { losses, after = ref } = isRebuilt
     ? await rebuildBucket(job, ref, isOwn && pinOf(ref) === undefined && (await isInUse(shell, ref)))
     : { losses: await lossesOfDirectory(job, ref.root), after: undefined }
-  if (isOwn && scan.count() <= job.rebuilt && losses.objectCount === 0) await setMarks(job, after, NO_MARKS)
+  if (isOwn && scan.count() <= job.rebuilt && losses.objectCount === 0) await setFields(job, after, UNDAMAGED)
   if (earlier === undefined || (isRebuilt && losses.objectCount === 0)) return losses
   return { ...losses, earlier: { root: `${earlier.root}`, sequence: earlier.sequence } }
 }
@@ -162,20 +156,19 @@ async function isInUse({ claimer, refs }: SalvageDeps, { owner, name }: BucketRe
 }
 
 function exceedsAcceptance({ scan }: Job, ref: BucketRef): boolean {
-  const record = { metadata: Object.entries(ref.metadata).map(([key, value]) => ({ key, value })) }
-  return isDamageAccepted(record) && !areLossesAccepted(record, scan.lost())
+  return isDamageAccepted(ref) && !areLossesAccepted(ref, scan.lost())
 }
 
-function damageMarks({ accept, scan }: Job): Marks {
-  if (accept !== true) return { ...NO_MARKS, [DAMAGED_MARK]: '1' }
-  return acceptanceMarks(scan.lost())
+function damageFields({ accept, scan }: Job): FieldChanges {
+  if (accept !== true) return { ...UNDAMAGED, damage: 'unaccepted' }
+  return acceptanceFields(scan.lost())
 }
 
-async function setMarks({ shell }: Job, ref: BucketRef, marks: Marks): Promise<BucketRef> {
-  if (Object.entries(marks).every(([key, value]) => ref.metadata[key] === value)) return ref
+async function setFields({ shell }: Job, ref: BucketRef, fields: FieldChanges): Promise<BucketRef> {
+  if (includesFields(ref.metadata, fields)) return ref
   const { refs } = shell
   const claimer = ownKey(shell, ref.owner) ?? shell.claimer
-  const metadata = withMarks(ref.metadata, marks)
+  const metadata = withLeadingFields(ref.metadata, fields)
   const update = { root: 'same', ifSequence: ref.sequence, metadata, settle: true } as const
   if (pinOf(ref) !== undefined) {
     await setPinRef({ refs, claimer }, ref.name, { ...update, anew: true })
@@ -190,8 +183,8 @@ async function isBucket(
 ): Promise<boolean> {
   if (root.code !== CODECS['dag-pb']) return false
   if (!scan.isLost(root)) return readNode(root, await shell.reads.get(root)).type === 'bucket'
-  if (PIN_MARK in metadata) return false // a pin has a date of creation too
-  return (BUCKET_CREATED in metadata || DEDUP_KEY in metadata) && !metadata.put?.startsWith(`${root} `)
+  if (hasField(metadata, 'pin')) return false // a pin has a date of creation too
+  return hasField(metadata, 'createdMs', 'dedup') && fieldOf(metadata, 'put')?.root !== `${root}`
 }
 
 /** Only a client can read the paths in an encrypted tree. */
@@ -212,7 +205,7 @@ async function rebuildBucket(
   const { remains, secret, usesHistory } = await openRemains(job, ref)
   const empty = secret && (await createFiles(shell, secret).put(noBytes(), { inline: true }))
   try {
-    const { root, nodes, marks, losses, isNew } = await salvageBucket(ref.root, remains, {
+    const { root, nodes, fields, losses, isNew } = await salvageBucket(ref.root, remains, {
       metadata: ref.metadata,
       secret,
       emptyFile: empty?.cid ?? EMPTY_FILE,
@@ -237,7 +230,7 @@ async function rebuildBucket(
     for await (const { cid } of dagBlocks(root, get, { skip, unread: true }))
       files.push(added.get(`${cid}`) ?? { cid })
     // A lost range may now have the objects of an earlier state.
-    const metadata = withReplacedMark(withMarks(ref.metadata, marks), Date.now())
+    const metadata = withReplacedField(withLeadingFields(ref.metadata, fields), Date.now())
     const update = { ifSequence: ref.sequence, metadata }
     const after = await job.refs.point(
       ref.name,
@@ -305,9 +298,9 @@ function secretWithoutIndex(
   { name, metadata }: BucketRef,
   secrets: readonly Uint8Array[]
 ) {
-  if (COUNTED_MARK in metadata || shell.network.personal) return secrets[0] ?? noKey(name)
-  // Rules need counters, which mark an encrypted bucket. A put may have replaced a plain tree.
-  const isPlain = RULES_MARK in metadata || (PLAIN_MARK in metadata && metadata.put === undefined)
+  if (hasField(metadata, 'isCounted') || shell.network.personal) return secrets[0] ?? noKey(name)
+  // Rules need counters, which set a field of an encrypted bucket. A put may have replaced a plain tree.
+  const isPlain = hasField(metadata, 'rules') || (hasField(metadata, 'isPlain') && !hasField(metadata, 'put'))
   if (isPlain || name === KEYS_BUCKET) return undefined
   const message = `all of ${fromRefName(name)} is lost; it may have been encrypted, so it is not rebuilt`
   throw new CairnError('DATA_LOST', message, {

@@ -1,10 +1,10 @@
 /** Read-modify-write of a bucket's settings, by compare-and-swap on their entry. */
 import {
   type BucketSettings,
+  bucketRulesOf,
   decodeSettings,
   encodeSettings,
   retryConflicts,
-  rulesMarkOf,
   SETTINGS_KEY
 } from '@cairn/blocks'
 import { CairnError, isSwapConflict, omitUndefined } from '@cairn/core'
@@ -33,7 +33,7 @@ export async function updateSettings(
     const next = update(current)
     if (JSON.stringify(next) === JSON.stringify(current)) return current
     const attributes = encodeSettings(next, Date.now())
-    if (![undefined, rulesMarkOf(current)].includes(rulesMarkOf(next))) await countUsage(name)
+    if (![undefined, bucketRulesOf(current)].includes(bucketRulesOf(next))) await countUsage(name)
     const { cid, size, bytes, release } = await (snapshot.encrypted ?? plainFiles).put(noBytes(), {
       inline: true
     })

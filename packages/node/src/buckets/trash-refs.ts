@@ -27,7 +27,7 @@ const UNCONFIRMED_KEY = 'unconfirmed'
 
 export type StoredTrashEntry = TrashEntry & { [UNCONFIRMED_KEY]?: true }
 
-export const withoutMark = ({ [UNCONFIRMED_KEY]: _, ...entry }: StoredTrashEntry): TrashEntry => entry
+export const asTrashEntry = ({ [UNCONFIRMED_KEY]: _, ...entry }: StoredTrashEntry): TrashEntry => entry
 
 function storedEntryOf(ref: RefRecordView): StoredTrashEntry | undefined {
   const entry = trashEntryOf(ref)
@@ -126,7 +126,7 @@ export function createTrashRefs(
           freesSpace: () => true
         })
       )
-      return withoutMark(next)
+      return asTrashEntry(next)
     },
     replace: (entry, next) =>
       retryConflicts(
@@ -138,7 +138,7 @@ export function createTrashRefs(
           const update =
             next === undefined
               ? { root: undefined, metadata: {} }
-              : { root: 'same' as const, metadata: encodeTrashEntry({ ...withoutMark(entry), ...next }) }
+              : { root: 'same' as const, metadata: encodeTrashEntry({ ...asTrashEntry(entry), ...next }) }
           await refs.set(slot.name, { ...update, ifSequence: slot.ref.sequence, settle: true }, claimer)
           return true
         }

@@ -8,7 +8,7 @@ import type { Trash, TrashStep, TrashWork } from '../api/trash.ts'
 import type { PeerClocks } from '../health/peer-clocks.ts'
 import type { BucketRefs } from './bucket-refs.ts'
 import { checkedNode } from './client-commit.ts'
-import { entryChanged, type TrashRefs, withoutMark } from './trash-refs.ts'
+import { asTrashEntry, entryChanged, type TrashRefs } from './trash-refs.ts'
 import type { BucketTrees } from './trees.ts'
 
 export interface TrashParts {
@@ -45,7 +45,7 @@ export function createTrash(parts: TrashParts): Trash {
     )
   }
   return {
-    list: async () => (await entries.list()).map(withoutMark),
+    list: async () => (await entries.list()).map(asTrashEntry),
     async edit(name, { edits, permanent = false, retainOnly, ...step }, work = {}) {
       const bucket = editedBucket(name, work)
       const open = async () => {

@@ -34,7 +34,14 @@ import {
   snapshotWith,
   writeBucket
 } from '@cairn/blocks'
-import { BUCKET_CREATED, CairnError, createLru, fromRefName, type LoggedBucket } from '@cairn/core'
+import {
+  CairnError,
+  createLru,
+  type FieldChanges,
+  fieldOf,
+  fromRefName,
+  type LoggedBucket
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import { dateMs, putMsOf, replacedMsOf } from '../names/replacement-time.ts'
@@ -54,14 +61,9 @@ const TABLES_MAX = 16
 /** Limit on cached overlay roots. */
 const OVERLAYS_MAX = 100
 
-/** Metadata key that a put writes: the root, its size and the time of the put. */
-const PUT = 'put'
-/** Metadata key with the time at which a directory without a put time became a bucket. */
-const SINCE = 'bucket.since'
-
 /** Creation time and put time of a name. Each defaults to the other, or to 0. */
 export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs: number; putMs: number } {
-  const createdMs = dateMs(metadata[BUCKET_CREATED])
+  const createdMs = dateMs(fieldOf(metadata, 'createdMs'))
   const putMs = putMsOf(metadata)
   return { createdMs: createdMs || putMs, putMs: putMs || createdMs }
 }
@@ -69,12 +71,12 @@ export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs
 /** When the bucket got its first objects. Undefined if its ref does not record that. */
 export function sinceOf(metadata: Readonly<Record<string, string>>): number | undefined {
   const { createdMs, putMs } = timesOf(metadata)
-  return Math.max(createdMs, putMs, dateMs(metadata[SINCE])) || undefined
+  return Math.max(createdMs, putMs, dateMs(fieldOf(metadata, 'bucketSinceMs'))) || undefined
 }
 
-/** Metadata for the first write to a directory. One that `ref set` brought has no put time of its own. */
-export function sinceMarkOf({ root, metadata }: BucketRef, nowMs: number): Record<string, string> {
-  return metadata[PUT]?.startsWith(`${root} `) ? {} : { [SINCE]: `${nowMs}` }
+/** Fields for the first write to a directory. One that `ref set` brought has no put time of its own. */
+export function sinceFieldOf({ root, metadata }: BucketRef, nowMs: number): FieldChanges {
+  return fieldOf(metadata, 'put')?.root === `${root}` ? {} : { bucketSinceMs: nowMs }
 }
 
 export interface BucketTree extends BucketSnapshot {
@@ -265,6 +267,6 @@ function noBucket({ name }: RefRecordView): CairnError {
 }
 
 function baseOf({ name, root, metadata }: BucketRef): Base {
-  const [digests] = recordCids(metadata.digests)
+  const [digests] = recordCids(fieldOf(metadata, 'digests'))
   return { cid: root, name: fromRefName(name), modifiedMs: replacedMsOf(metadata), digests }
 }

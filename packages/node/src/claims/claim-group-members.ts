@@ -48,7 +48,7 @@ export async function withoutEntry(
 }
 
 /**
- * The mark of a damaged group excuses the lost blocks of its members, but not those of its index.
+ * The damage of a group excuses the lost blocks of its members, but not those of its index.
  * @param indexes the roots that the group and its forks retain
  * @throws CairnError NO_PROVIDER until an update of the group has restored its entries
  */

@@ -10,7 +10,7 @@ import {
   forkClaimsToMake,
   fromRefName,
   type Holding,
-  hasPinMark,
+  hasField,
   includesRoot,
   isAboveHorizon,
   type LoggedRoot,
@@ -158,7 +158,7 @@ function logRoots({ claimedRoots }: CommitState, { id, logged }: Holding): Promi
  */
 export async function claimForks(state: CommitState, records: FinalRecords): Promise<boolean> {
   // A pin's fork has the pin's own root. Claims of the ref on it would outlast those of the pin's upload.
-  if (hasPinMark(records.best.metadata) && records.best.root !== undefined) return true
+  if (hasField(records.best.metadata, 'pin') && records.best.root !== undefined) return true
   const { best, forks } = records
   const plan = forkClaimsToMake(nameClaimer(state.shell), { best, forks: [...forks, best] }, [])
   const missing = plan === undefined ? 0 : await claimAgain(state, plan)

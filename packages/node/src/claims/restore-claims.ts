@@ -9,10 +9,12 @@ import {
   claimGroupOf,
   claimSequence,
   claimsAnew,
-  PIN_CLAIM_KEYS,
+  metadataByKey,
+  PIN_CLAIM_FIELDS,
   type RefRecord,
   type Register,
-  UPLOAD_LIVE
+  UPLOAD_LIVE,
+  withoutFields
 } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 import type { Claimant } from '../shell/uploads.ts'
@@ -58,10 +60,11 @@ export async function restoreClaims(
 }
 
 async function givePinOwnClaims({ claimer, refs, claims }: RestoreClaimsDeps, pin: RefRecord): Promise<void> {
-  const entries = pin.metadata.map(({ key, value }) => [key, value] as const)
-  const others = entries.filter(([key]) => !PIN_CLAIM_KEYS.includes(key))
-  const ownClaims = claimsAnew({ ...pin, metadata: Object.fromEntries(entries) })
-  const metadata = { ...Object.fromEntries(others), ...ownClaims }
+  const before = metadataByKey(pin.metadata)
+  const metadata = {
+    ...withoutFields(before, ...PIN_CLAIM_FIELDS),
+    ...claimsAnew({ ...pin, metadata: before })
+  }
   await refs.set(pin.name, { root: 'same', metadata, ifSequence: pin.sequence }, claimer)
   await claims.releaseReplaced(pin)
 }

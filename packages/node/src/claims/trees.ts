@@ -4,6 +4,7 @@ import { canName, dagBlocks, keyOf, recordCids } from '@cairn/blocks'
 import {
   type BlockKey,
   describeRetention,
+  metadataEntries,
   type NameClaimer,
   REACHES,
   type Reach,
@@ -36,7 +37,7 @@ export function uploadFor({ id }: Pick<TreeClaims, 'id'>): string {
 }
 
 export function parseCid(text: string): Uint8Array | undefined {
-  return recordCids(text)[0]?.bytes
+  return recordCids([text])[0]?.bytes
 }
 
 /** All roots that a record retains, the current root first. */
@@ -67,7 +68,7 @@ export function reachesBelow(reach: Reach, roots: readonly CID[]): (key: BlockKe
 /** Like `rootsOf`, for the API view of a record. */
 export function rootsOfView({ root, history, keep, metadata }: RefRecordView): CID[] {
   const past = history.map((one) => ({ sequence: one.sequence, root: one.root?.bytes }))
-  const entries = Object.entries(metadata).map(([key, value]) => ({ key, value }))
+  const entries = metadataEntries(metadata)
   return rootsOf({ root: root?.bytes, history: past, keep, metadata: entries })
 }
 

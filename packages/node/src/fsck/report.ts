@@ -1,6 +1,6 @@
 /** The result of a check, accumulated finding by finding in bounded memory. */
 import { cidOfKey, type FsckName, type FsckProblem, type FsckReport } from '@cairn/blocks'
-import { type BlockKey, counted, fromRefName, type RefRecord } from '@cairn/core'
+import { type BlockKey, counted, fieldOf, fromRefName, type RefRecord } from '@cairn/core'
 import type { WalkedName } from './ledger-walk.ts'
 
 /** Limits on the rows of a report, the example blocks per row, and the distinct failures of repairs. */
@@ -17,7 +17,7 @@ export interface Tally {
 
 /** A pin's label, or else the name. */
 function titleOf({ name, metadata }: RefRecord): string {
-  return metadata.find(({ key }) => key === 'title')?.value ?? fromRefName(name)
+  return fieldOf(metadata, 'title') ?? fromRefName(name)
 }
 
 /** Why the retained blocks are not all known, so that no claim may be called leaked. */

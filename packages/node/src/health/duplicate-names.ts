@@ -3,7 +3,7 @@
  * had one phrase. Each machine then uses its own, and misses the other's updates. This is reported as a fork,
  * because programs that read the status know only its three kinds of problems.
  */
-import { hasOutlived, hasPinMark, internalRefKind, type RefRecord, refNameArgument } from '@cairn/core'
+import { hasField, hasOutlived, internalRefKind, type RefRecord, refNameArgument } from '@cairn/core'
 import type { NameProblem } from '../api/node.ts'
 import { ownKeys } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -30,7 +30,7 @@ export function duplicateNames(shell: DuplicateNamesDeps): NameProblem[] {
 
 /** Each machine may have a pin or an internal ref of the same name. */
 function isUsersName({ name, root, metadata }: RefRecord): boolean {
-  return root !== undefined && !hasPinMark(metadata) && internalRefKind(name) === undefined
+  return root !== undefined && !hasField(metadata, 'pin') && internalRefKind(name) === undefined
 }
 
 function describe({ nameOf }: DuplicateNamesDeps, records: readonly RefRecord[]): NameProblem {

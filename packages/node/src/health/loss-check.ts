@@ -4,7 +4,6 @@
  * and the others ask it for the result.
  */
 import {
-  DAMAGED_MARK,
   isVerified,
   list,
   needsWalkNow,
@@ -98,7 +97,7 @@ export function createLossCheck(shell: LossCheckDeps, walker: Walker, marker: Lo
     if (result === undefined) return await meanwhile(counted, hasDamageFlags)
     previous = result
     if (result.gap === undefined)
-      areFlagsOutdated = hasDamageFlags && !result.lost.some(({ isMarked }) => isMarked)
+      areFlagsOutdated = hasDamageFlags && !result.lost.some(({ isFlagged }) => isFlagged)
     if (result.lost.length > 0) {
       await marker.confirm()
       return withLosses(shell, counted, result)
@@ -112,9 +111,7 @@ export function createLossCheck(shell: LossCheckDeps, walker: Walker, marker: Lo
 
 async function flaggedNames(shell: LossCheckDeps): Promise<LostName[]> {
   const all = (await Promise.all(recoverableOwners(shell).map((owner) => shell.refs.list(owner)))).flat()
-  return all
-    .filter(({ name, metadata }) => isReportedDamage(name, metadata[DAMAGED_MARK]))
-    .map((ref) => lostNameOf(ref, 'current'))
+  return all.filter(isReportedDamage).map((ref) => lostNameOf(ref, 'current'))
 }
 
 /** Like a silent node, an unfinished check counts as `under-replicated`, which raises no alert. */
@@ -129,8 +126,8 @@ function unchecked(counted: Safety, gap?: string): Safety {
 function withLosses(shell: LossCheckDeps, counted: Safety, result: WalkResult): Safety {
   const { claimer, network } = shell
   const { lost, lostBlocks } = result
-  const unflagged = lost.filter(({ isMarked }) => !isMarked)
-  const flagged = lost.filter(({ isMarked }) => isMarked).slice(0, PROBLEMS_MAX)
+  const unflagged = lost.filter(({ isFlagged }) => !isFlagged)
+  const flagged = lost.filter(({ isFlagged }) => isFlagged).slice(0, PROBLEMS_MAX)
   const nameProblems: NameProblem[] = flagged.map((one) => problemOf(one, claimer.shared))
   const describe = () =>
     network.genesis === undefined ? lostText(unflagged, recoverableOwners(shell)) : expiredText(unflagged)

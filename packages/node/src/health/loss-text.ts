@@ -3,13 +3,12 @@ import { HIDDEN_PREFIX } from '@cairn/blocks'
 import {
   bool,
   counted,
-  DAMAGE_ACCEPTED,
-  DAMAGED_MARK,
   type Decoded,
+  fieldOf,
+  hasField,
   isClaimGroupName,
   isTrashName,
   type PeerId,
-  PIN_MARK,
   peerIdCodec,
   type Reach,
   refNameArgument,
@@ -32,7 +31,7 @@ export const lostNameCodec = struct({
   root: text(255),
   voters: varint,
   /** Whether a recovery has recorded the loss. */
-  isMarked: bool,
+  isFlagged: bool,
   /** Whether its current state is intact, and only a retained earlier one lacks blocks. */
   isEarlier: bool
 })
@@ -43,8 +42,9 @@ export function lostNameOf(
   { owner, name, root, metadata, electorate }: RefRecordView,
   reach: Reach
 ): LostName {
-  const label = metadata.title?.startsWith(HIDDEN_PREFIX) ? undefined : metadata.title
-  const title = PIN_MARK in metadata ? label || `the pin ${root}` : titleOf(name)
+  const stored = fieldOf(metadata, 'title')
+  const label = stored?.startsWith(HIDDEN_PREFIX) ? undefined : stored
+  const title = hasField(metadata, 'pin') ? label || `the pin ${root}` : titleOf(name)
   const isEarlier = reach !== 'current'
   return {
     owner,
@@ -52,7 +52,7 @@ export function lostNameOf(
     title: `${isEarlier ? 'an earlier state of ' : ''}${title}`.slice(0, TITLE_CHARS_MAX),
     root: `${root}`,
     voters: electorate.length,
-    isMarked: DAMAGED_MARK in metadata && metadata[DAMAGED_MARK] !== DAMAGE_ACCEPTED,
+    isFlagged: fieldOf(metadata, 'damage') === 'unaccepted',
     isEarlier
   }
 }
@@ -60,7 +60,7 @@ export function lostNameOf(
 /** A removed, locked state has no name of its own, so it has that of its claim group. */
 export function lostLockOf({ owner, name }: Pick<LostName, 'owner' | 'name'>, root: CID): LostName {
   const title = `the removed, locked state ${root}`
-  return { owner, name, title, root: `${root}`, voters: 0, isMarked: false, isEarlier: false }
+  return { owner, name, title, root: `${root}`, voters: 0, isFlagged: false, isEarlier: false }
 }
 
 /** The line of a name whose loss a recovery has recorded. */

@@ -8,11 +8,11 @@
  * and while a node is gone, forgotten, expelled or has left. On this node it also changes with each new
  * sibling, whose names no earlier walk has covered.
  */
+
 import {
   bool,
-  DAMAGE_ACCEPTED,
-  DAMAGED_MARK,
   type Decoded,
+  fieldOf,
   hex,
   isAsleep,
   isClaimGroupName,
@@ -23,6 +23,7 @@ import {
   lossDigest,
   lossTokenOf,
   type Member,
+  type Metadata,
   optional,
   type PeerId,
   recordVisit,
@@ -41,7 +42,7 @@ export const tokenCodec = hex(LOSS_TOKEN_BYTES)
 const reportCodec = struct({
   digest: tokenCodec,
   verifiedTokens: list(tokenCodec, VERIFIED_TOKENS_MAX),
-  /** Whether a recovery has marked one of the node's names as damaged. */
+  /** Whether a recovery has flagged one of the node's names as damaged. */
   hasDamagedNames: bool,
   /** Time since the last background walk. An age does not depend on the node's clock. */
   walkAgeMs: optional(varint)
@@ -121,9 +122,9 @@ function localReport(shell: LossTokenDeps, siblings: readonly PeerId[] = []): Lo
   }
 }
 
-/** Whether a recovery's mark calls for a report. For a claim group, its states are reported. */
-export function isReportedDamage(name: string, mark: string | undefined): boolean {
-  return mark !== undefined && mark !== DAMAGE_ACCEPTED && !isClaimGroupName(name)
+/** Whether a recovery's finding calls for a report. For a claim group, its states are reported. */
+export function isReportedDamage({ name, metadata }: { name: string; metadata: Metadata }): boolean {
+  return fieldOf(metadata, 'damage') === 'unaccepted' && !isClaimGroupName(name)
 }
 
 /** The owners of the names whose losses a recovery on this node can record. */
@@ -140,8 +141,7 @@ function damagedNames(shell: DigestDeps): string[] {
   for (const { entry } of refs.table.stored.values()) {
     const record = entry.best?.record
     if (record?.root === undefined || !owners.includes(record.owner)) continue
-    const mark = record.metadata.find(({ key }) => key === DAMAGED_MARK)?.value
-    if (isReportedDamage(record.name, mark) && isStoredBy(refs.table, holders, record.id, self))
+    if (isReportedDamage(record) && isStoredBy(refs.table, holders, record.id, self))
       names.push(`${record.id} ${record.epoch}`)
   }
   return names

@@ -1,6 +1,6 @@
 /**
- * The core's bucket guard, applied to a drafted record. The guard relies on marks in the ref's metadata, so a
- * record that points a ref at an existing bucket gets them from that bucket's settings.
+ * The core's bucket guard, applied to a drafted record. The guard relies on fields in the ref's metadata, so
+ * a record that points a ref at an existing bucket gets them from that bucket's settings.
  */
 import {
   type BucketSettings,
@@ -17,25 +17,22 @@ import {
   openPart,
   pageOf,
   readNode,
-  refMarksOf,
+  refFieldsOf,
   retainsBindingSettings,
-  SETTINGS_KEY,
-  SETTINGS_MARK
+  SETTINGS_KEY
 } from '@cairn/blocks'
 import {
-  BUCKET_CREATED,
   CairnError,
   checkRestrictedUpdate,
-  DEDUP_KEY,
   equalBytes,
+  fieldOf,
   fromRefName,
   guardRefUpdate,
-  hasPinMark,
+  hasField,
   isUnreadable,
   type RefBody,
   type RefWant,
-  RULES_MARK,
-  withBucketMarks
+  withBucketFields
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { createPeerClocks, type PeerClocksDeps } from '../health/peer-clocks.ts'
@@ -62,13 +59,14 @@ export async function guardDraft(
   const isServed = next.owner === shell.claimer.id || !shell.claimer.shared
   const isReleased = !isServed && next.root === undefined && (await hasNoLockedVersion(shell, before))
   const body = guardRefUpdate(before, next, isReleased)
-  if (!isServed || want.root === 'same' || want.root === undefined || hasPinMark(body.metadata)) return body
+  if (!isServed || want.root === 'same' || want.root === undefined || hasField(body.metadata, 'pin'))
+    return body
   await checkBindingSettings(shell, { before, next: body }, added)
-  return await withDerivedMarks(shell, body, { added, lifetimeMs: want.lifetimeMs })
+  return await withDerivedFields(shell, body, { added, lifetimeMs: want.lifetimeMs })
 }
 
-/** A name whose record has none of these keys was never written by key, and so has no settings. */
-const BUCKET_KEYS: readonly string[] = [BUCKET_CREATED, DEDUP_KEY, SETTINGS_MARK]
+/** A name whose record has none of these fields was never written by key, and so has no settings. */
+const BUCKET_FIELDS = ['createdMs', 'dedup', 'settingsMs'] as const
 
 /**
  * A bucket's settings are in its tree, so another root would drop its Deny or its default encryption.
@@ -80,8 +78,8 @@ async function checkBindingSettings(
   added: RefUpdateOptions['added']
 ): Promise<void> {
   if (before?.root === undefined || next.root === undefined || equalBytes(before.root, next.root)) return
-  if (!before.metadata.some(({ key }) => BUCKET_KEYS.includes(key))) return
-  const mayHavePolicy = before.metadata.some(({ key }) => key === SETTINGS_MARK)
+  if (!hasField(before.metadata, ...BUCKET_FIELDS)) return
+  const mayHavePolicy = hasField(before.metadata, 'settingsMs')
   const current = await openBucket(shell, before)
     .then(async (bucket) => {
       if (bucket === undefined && mayHavePolicy) await refuseIfBucket(shell, before)
@@ -121,14 +119,14 @@ async function settingsOf(bucket: BucketSnapshot | undefined): Promise<BucketSet
   return decodeSettings(await bucket?.get(SETTINGS_KEY))
 }
 
-/** The record with the marks of its root, if that is a bucket that this node can decrypt. */
-export async function withDerivedMarks(
+/** The record with the fields of its root, if that is a bucket that this node can decrypt. */
+export async function withDerivedFields(
   shell: BucketGuardDeps,
   body: RefBody,
   { added, lifetimeMs }: Pick<RefUpdateOptions, 'added'> & Pick<RefWant, 'lifetimeMs'> = {}
 ): Promise<RefBody> {
   const bucket = await openBucket(shell, body, added)
-  return bucket === undefined ? body : withBucketMarks(body, await refMarksOf(bucket), lifetimeMs)
+  return bucket === undefined ? body : withBucketFields(body, await refFieldsOf(bucket), lifetimeMs)
 }
 
 /**
@@ -137,7 +135,7 @@ export async function withDerivedMarks(
  * @throws CairnError OBJECT_LOCKED for the first version that is still locked; CLOCK_UNCONFIRMED
  */
 async function hasNoLockedVersion(shell: BucketGuardDeps, record: RefBody | undefined): Promise<boolean> {
-  const isLocked = record?.metadata.some(({ key, value }) => key === RULES_MARK && value === 'lock')
+  const isLocked = fieldOf(record?.metadata, 'rules') === 'lock'
   const bucket = record && isLocked ? await openBucket(shell, record) : undefined
   if (bucket === undefined) return false
   const time = await createPeerClocks(shell).agreedTime()

@@ -2,12 +2,12 @@
 import { retryConflicts } from '@cairn/blocks'
 import {
   CairnError,
-  DAMAGED_MARK,
+  encodeFields,
+  fieldOf,
   groupEntryStatus,
   groupOfPin,
-  omitUndefined,
+  hasField,
   type PeerId,
-  RESOLVED_FORKS,
   resolvingForks
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
@@ -117,9 +117,9 @@ async function update(
   const index = encodeIndex(entries)
   if (joiners.length === 0 && `${index?.root}` === `${ref?.root}` && forks.length === 0) return {}
   const hasDamagedJoiner = joiners.some(({ isDamaged }) => isDamaged)
-  const inherited = omitUndefined({
-    [DAMAGED_MARK]: (ref?.root && ref.metadata[DAMAGED_MARK]) ?? (hasDamagedJoiner ? '1' : undefined),
-    [RESOLVED_FORKS]: ref?.metadata[RESOLVED_FORKS]
+  const inherited = encodeFields({
+    damage: (ref?.root && fieldOf(ref.metadata, 'damage')) ?? (hasDamagedJoiner ? 'unaccepted' : undefined),
+    resolvedForks: fieldOf(ref?.metadata, 'resolvedForks')
   })
   const request = {
     root: index?.root,
@@ -216,7 +216,7 @@ function withLockedEntries(
 
 function joinerOf(member: RefRecordView, { afterLoss = false }: Reconciliation): Joiner {
   const { name, sequence, replicas, metadata } = member
-  const isDamaged = afterLoss || DAMAGED_MARK in metadata
+  const isDamaged = afterLoss || hasField(metadata, 'damage')
   return { pin: name, after: sequence - 1, trees: rootsOfView(member), replicas, isDamaged }
 }
 

@@ -6,9 +6,9 @@ import { runTask, systemRuntime } from '@cairn/blocks'
 import {
   bestRef,
   bool,
-  DEDUP_KEY,
   type Decoded,
   distancesOf,
+  hasField,
   type RefWant,
   refId,
   struct,
@@ -59,7 +59,7 @@ export function pauseFor(state: RefsState, { owner, name }: RefWant): NetworkPau
   return {
     async renew() {
       const known = bestRef(shell.core.refs, refId({ owner, name }, shell.crypto.sha256))
-      if (owner !== shell.claimer.id || !known?.metadata.some(({ key }) => key === DEDUP_KEY)) return
+      if (owner !== shell.claimer.id || !hasField(known?.metadata, 'dedup')) return
       id ??= systemRuntime.newId()
       await within(DRAIN_MS_MAX + 2 * distancesOf(shell.core).slackMs(), send({ name, id, isOver: false }))
     },

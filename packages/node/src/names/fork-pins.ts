@@ -1,17 +1,18 @@
 /** The pins that retain the losing side of a fork (`refs/rules/fork-retention.ts` in the core). */
 import {
-  acceptanceMarks,
+  acceptanceFields,
   CairnError,
   claimsAnew,
   counted,
+  encodeFields,
   type ForkState,
+  fieldKey,
   forkPinTerms,
   forkStatesToRetain,
   fromRefName,
-  hasPinMark,
+  hasField,
   internalRefKind,
   knownEntry,
-  RESOLVED_FORKS,
   type RefRecord,
   resolvesOtherForks
 } from '@cairn/core'
@@ -38,7 +39,7 @@ export async function retainForks(state: RefsState, next: RefRecord): Promise<vo
   const { shell } = state
   let entry = knownEntry(shell.core.refs, next.id)
   const best = entry?.best?.record
-  if (best === undefined || internalRefKind(next.name) !== undefined || hasPinMark(best.metadata)) return
+  if (best === undefined || internalRefKind(next.name) !== undefined || hasField(best.metadata, 'pin')) return
   const localForks = () => entry?.forks.map(({ record }) => record) ?? []
   if (resolvesOtherForks(best, next, localForks())) {
     entry = (await ask<'ref-read-finished'>(state, { type: 'ref-read', id: next.id, latest: true })).entry
@@ -59,7 +60,8 @@ export async function retainForks(state: RefsState, next: RefRecord): Promise<vo
 }
 
 function unknownFork({ name }: RefRecord): CairnError {
-  const message = `${fromRefName(name)} was not changed: its metadata ${RESOLVED_FORKS} lists an unknown fork`
+  const key = fieldKey('resolvedForks')
+  const message = `${fromRefName(name)} was not changed: its metadata ${key} lists an unknown fork`
   return new CairnError('BAD_REQUEST', message, { hint: 'read the name again, and list only its own forks' })
 }
 
@@ -85,8 +87,9 @@ export function pinDiscardedFork(shell: ForkPinDeps, forked: ForkState): Promise
         ...terms,
         replicas: forked.replicas
       }
-      // The mark lets the pin claim an incomplete tree. The loss is older than the pin, so it is no alarm.
-      const damage = scan.count() === 0 ? {} : acceptanceMarks(scan.lost())
+      // The acceptance lets the pin claim an incomplete tree. The loss is older than the pin, so it is no
+      // alarm.
+      const damage = scan.count() === 0 ? {} : encodeFields(acceptanceFields(scan.lost()))
       return { pin, digests: undefined, claims: { ...claimsAnew(now), ...damage } }
     })
   })

@@ -5,12 +5,13 @@ import {
   claimSequence,
   horizonWindowMs,
   isAboveHorizon,
+  metadataByKey,
   type RefRecord,
   withRaisedHorizon
 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
 import type { RefRequest } from '../api/refs.ts'
-import { hasOpenLog } from './log-marks.ts'
+import { hasOpenLog } from './log-headers.ts'
 import { readLatest } from './ref-reads.ts'
 import type { RefsState } from './ref-state.ts'
 
@@ -23,7 +24,7 @@ export async function raiseHorizon(
   const { refs, core } = state.shell
   if (hasOpenLog(state.shell, record))
     return await runTask((await refs.logs.attached).checkpoint(record.name, sequence))
-  const entries = Object.fromEntries(record.metadata.map(({ key, value }) => [key, value]))
+  const entries = metadataByKey(record.metadata)
   const windowMs = horizonWindowMs(core.config)
   const metadata = withRaisedHorizon(record, entries, { nowMs: Date.now(), windowMs, sequence })
   const root = record.root && 'same'

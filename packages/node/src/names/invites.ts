@@ -6,7 +6,14 @@
 
 import { randomBytes } from 'node:crypto'
 import type { InviteLimits } from '@cairn/client'
-import { CairnError, INVITE_NAME_PREFIX, LIFETIME_MAX_MS, type PeerId } from '@cairn/core'
+import {
+  CairnError,
+  encodeFields,
+  fieldOf,
+  INVITE_NAME_PREFIX,
+  LIFETIME_MAX_MS,
+  type PeerId
+} from '@cairn/core'
 import { privateNetworkOf } from '../admin/expel.ts'
 import { networkKeyOf } from '../home/claim-signer.ts'
 import { cryptoOf } from '../home/identity.ts'
@@ -20,8 +27,6 @@ type InviteDeps = Pick<
   'id' | 'network' | 'privateNetwork' | 'core' | 'transport' | 'nameOf' | 'wallClock'
 >
 
-/** The metadata entry with the id of the node that used the invite. */
-const USED_BY = 'node'
 /** The default lifetime of an invite, ms. A friend may not get to it before the weekend. */
 const LIFETIME_MS = 7 * 86_400_000
 
@@ -73,13 +78,13 @@ export async function redeemInvite(
   try {
     await refs.set(
       name,
-      { root: undefined, metadata: { [USED_BY]: peer }, ifSequence: 0, settle: true },
+      { root: undefined, metadata: encodeFields({ invitedNode: peer }), ifSequence: 0, settle: true },
       { id: key.id, crypto: cryptoOf(key) }
     )
     return true
   } catch (error) {
     const used = await refs.get({ owner: key.id, name }, { latest: true })
     if (used === undefined) throw error
-    return used.metadata[USED_BY] === peer
+    return fieldOf(used.metadata, 'invitedNode') === peer
   }
 }

@@ -10,9 +10,11 @@ import { cidOf } from '@cairn/blocks'
 import {
   bestRef,
   CairnError,
+  encodeFields,
+  fieldOf,
   friendsView,
+  hasField,
   needsFriendsConfiguration,
-  PIN_MARK,
   refId,
   toUtf8
 } from '@cairn/core'
@@ -29,17 +31,15 @@ const SEED_BYTES = 32
 /** HKDF info strings, for domain separation from other uses of the encryption key. */
 const OWNER_USE = 'cairn escrow owner 1'
 const SEALING_USE = 'cairn escrow sealing 1'
-/** The metadata key of the encrypted seed. */
-const ESCROW_KEY = 'node-key'
 /** The folder in the data directory that has the siblings' keys, as `ID.key`. */
 const FOLDER = 'siblings'
 
 /**
- * An entry is marked as a pin but not named by a CID, so clients of every version list it neither as a name
+ * An entry is flagged as a pin but not named by a CID, so clients of every version list it neither as a name
  * nor as a pin.
  */
 export function isEscrow({ metadata }: Pick<RefRecordView, 'metadata'>): boolean {
-  return metadata[PIN_MARK] === '1' && ESCROW_KEY in metadata
+  return fieldOf(metadata, 'pin') === true && hasField(metadata, 'escrowedKey')
 }
 
 export interface Escrow {
@@ -58,7 +58,9 @@ export function escrowOf({ home, network, core, crypto, refs, log }: EscrowDeps,
   const sealer = sealerOf({ id: network.id, secret: derive(SEALING_USE).toString('base64url') }, owner)
   const open = ({ name, metadata }: RefRecordView): Identity[] => {
     try {
-      return [identityFromSeed(sealer.unseal(Buffer.from(metadata[ESCROW_KEY] ?? '', 'base64url')))]
+      return [
+        identityFromSeed(sealer.unseal(Buffer.from(fieldOf(metadata, 'escrowedKey') ?? '', 'base64url')))
+      ]
     } catch (error) {
       if (!CairnError.is(error, 'WRONG_SECRET')) throw error
       log('warn', `cannot read the stored key of node ${name}: a newer version may have written it`)
@@ -80,7 +82,7 @@ export function escrowOf({ home, network, core, crypto, refs, log }: EscrowDeps,
       const ciphertext = Buffer.from(sealer.seal(privateKey.raw.subarray(0, SEED_BYTES))).toString(
         'base64url'
       )
-      const metadata = { [PIN_MARK]: '1', [ESCROW_KEY]: ciphertext }
+      const metadata = encodeFields({ pin: true, escrowedKey: ciphertext })
       // Only refs with a root are listed. Nobody reads this block, so it may expire.
       const bytes = toUtf8(id)
       const root = cidOf(bytes)

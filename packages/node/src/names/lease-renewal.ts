@@ -9,8 +9,8 @@ import type { LeaseRenewal, RenewedOwner } from '@cairn/blocks'
 import {
   CairnError,
   counted,
+  hasField,
   hasOutlived,
-  hasPinMark,
   isAsleep,
   isClaimGroupName,
   isPeerOnline,
@@ -194,7 +194,7 @@ async function renewOne(
   if (!needsVotersFromSibling(context, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
   // A pin that was made at night may have had few voters, and needs no quorum.
-  if (by !== undefined && hasPinMark(record.metadata))
+  if (by !== undefined && hasField(record.metadata, 'pin'))
     return await setPinRef({ refs: shell.refs, claimer: by }, record.name, { root: 'same' })
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause

@@ -1,11 +1,11 @@
 /** The view of names on the logs of buckets: a root has all objects only after a checkpoint. */
 import { runTask } from '@cairn/blocks'
-import { CairnError, distancesOf, type LogMark, logMarkOf, type RefRecord } from '@cairn/core'
+import { CairnError, distancesOf, fieldOf, type LogHeader, type RefRecord } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import { within } from '../base/within.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { AttachedLog, BucketLogs } from '../shell/names.ts'
-import { hasOpenLog } from './log-marks.ts'
+import { hasOpenLog } from './log-headers.ts'
 import { hasPayloadSpace } from './payload-space.ts'
 import { getRef } from './ref-reads.ts'
 import { type RefsComponents, type RefsState, votersOnline } from './ref-state.ts'
@@ -57,7 +57,7 @@ export async function listFolded<Listing>(
   if (open.length === 0) return listing
   const { seemsFolded } = await state.shell.refs.logs.attached
   const unsure = open
-    .filter(({ metadata }) => !seemsFolded(logMarkOf(metadata) as LogMark))
+    .filter(({ metadata }) => !seemsFolded(fieldOf(metadata, 'log') as LogHeader))
     .slice(0, LISTED_LOGS_MAX)
   const hasChanged = async (one: LoggedRef) => ((await tryReadFolded(state, one)) ?? one).hash !== one.hash
   return (await Promise.all(unsure.map(hasChanged))).includes(true) ? await list() : listing
@@ -75,7 +75,7 @@ async function tryReadFolded(state: RefsState, ref: LoggedRef): Promise<RefView 
   const { shell } = state
   const { online, voters } = votersOnline(shell, ref)
   const { seemsFolded } = await shell.refs.logs.attached
-  if (2 * online <= voters || seemsFolded(logMarkOf(ref.metadata) as LogMark)) return undefined
+  if (2 * online <= voters || seemsFolded(fieldOf(ref.metadata, 'log') as LogHeader)) return undefined
   const reading = readFolded(state, ref).catch((error: unknown) => {
     if (CairnError.is(error)) return undefined // a read with `latest` reports it
     throw error

@@ -6,14 +6,18 @@
 import {
   claimsAfterFork,
   claimsAnew,
-  DAMAGED_MARK,
+  encodeFields,
+  fieldOf,
   groupOfPin,
+  hasField,
+  haveSameFields,
   isRemovedByFork,
   isRestated,
   isUnseenPut,
   mergePuts,
   omitUndefined,
-  PUTS_KEY
+  putsOf,
+  withFields
 } from '@cairn/core'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView, RefView } from '../api/refs.ts'
@@ -36,10 +40,10 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   const [ours, theirs] = [pinOf(current), pinOf(fork)]
   if (theirs === undefined) return
   const { root, name } = theirs
-  if (name !== current.metadata.title) return await addSeparately(shell, theirs, fork)
+  if (name !== fieldOf(current.metadata, 'title')) return await addSeparately(shell, theirs, fork)
   if (ours === undefined) {
     // Without a list of puts, a pin of another age may be older or newer, and is retained for a while.
-    if (!(PUTS_KEY in fork.metadata) && current.metadata.created !== fork.metadata.created)
+    if (!hasField(fork.metadata, 'puts') && !haveSameFields(current.metadata, fork.metadata, 'createdMs'))
       await pinDiscardedFork(shell, { ...fork, root: root.bytes })
     else if (isUnseenPut(fork, [current, ...current.forks])) await addSeparately(shell, theirs, fork)
     return
@@ -47,15 +51,14 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   const replicas = Math.max(ours.replicas, theirs.replicas)
   const lifetimeMs = longerLifetime(ours.lifetimeMs, theirs.lifetimeMs)
   // The other side may have replaced the claims that a repeated record still lists.
-  const hasStaleClaims = isRestated(current) && fork.metadata.uploads !== current.metadata.uploads
+  const hasStaleClaims = isRestated(current) && !haveSameFields(fork.metadata, current.metadata, 'uploads')
   if (replicas !== ours.replicas || lifetimeMs !== ours.lifetimeMs || hasStaleClaims)
     await createPins(shell).pinStored(root, omitUndefined({ name, replicas, lifetimeMs, mustExist: true }))
 }
 
 /** The metadata of a pin that has merged these forks. Its removal then ends their puts too. */
-export function withPutsOfForks({ metadata }: RefRecordView, forks: readonly RefRecordView[]) {
-  const lists = [metadata, ...forks.map((fork) => fork.metadata)].map((one) => one[PUTS_KEY])
-  return { ...metadata, ...omitUndefined({ [PUTS_KEY]: mergePuts(lists) }) }
+export function withPutsOfForks(pin: RefRecordView, forks: readonly RefRecordView[]) {
+  return withFields(pin.metadata, { puts: mergePuts([pin, ...forks].flatMap(putsOf)) })
 }
 
 /** Each title is a pin of its own, which neither the terms nor the removal of another may affect. */
@@ -64,9 +67,9 @@ async function addSeparately(shell: ForkPinDeps, pin: Pin, fork: RefRecordView):
     await change(createPinsState(shell), pin, async (now, name) => {
       if (now?.root !== undefined) return undefined
       await scan.add([pin.root])
-      const damage = scan.count() === 0 ? {} : { [DAMAGED_MARK]: '1' }
+      const damage = scan.count() === 0 ? {} : encodeFields({ damage: 'unaccepted' })
       const claims = name === fork.name ? claimsAfterFork(now, fork) : claimsAnew(now)
-      return { pin, digests: fork.metadata.digests, claims: { ...claims, ...damage } }
+      return { pin, digests: fieldOf(fork.metadata, 'digests'), claims: { ...claims, ...damage } }
     })
   })
 }

@@ -2,27 +2,30 @@
 
 import { randomBytes } from 'node:crypto'
 import {
-  ACCEPTED_MARK,
   bestRef,
   CairnError,
-  DAMAGED_MARK,
+  encodeFields,
+  fieldOf,
   groupOfPin,
   hasPastClaims,
   isRestated,
   knownEntry,
   mergePuts,
+  metadataByKey,
   omitUndefined,
-  PUTS_KEY,
+  onlyFields,
+  putsOf,
   refId,
   restating,
-  unfinishedPin
+  unfinishedPin,
+  withFields
 } from '@cairn/core'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { CopyCheckDeps } from '../claims/copy-check.ts'
-import { DIGESTS_MAX, MORE, metadataOf } from '../claims/pin-record.ts'
+import { DIGESTS_MAX, metadataOf } from '../claims/pin-record.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type ClaimGroups, type ClaimGroupsDeps, createClaimGroups } from './claim-groups.ts'
@@ -75,7 +78,7 @@ export function createPinsState(shell: PinUpdatesDeps): PinsState {
 /** A pin's next state, with the metadata that identifies its claims. */
 export interface Next {
   pin: Pin
-  digests: string | undefined
+  digests: readonly string[] | undefined
   claims: Record<string, string>
   /** The pin joins a claim group, which is safe only by compare-and-swap. Its caller ends replaced claims. */
   isJoining?: boolean
@@ -141,7 +144,7 @@ export async function finishEarlierAttempt(
     const proposal = pendingProposal()
     if (proposal !== undefined) {
       const { replicas, lifetimeMs, keep } = proposal
-      const metadata = Object.fromEntries(proposal.metadata.map(({ key, value }) => [key, value]))
+      const metadata = metadataByKey(proposal.metadata)
       await refs.set(name, { root: pin.root, replicas, lifetimeMs, keep, metadata, recover: true }, claimer)
     }
     isRecovered ||= bestRef(core.refs, id)?.epoch !== 0
@@ -169,10 +172,10 @@ export async function isPossiblyStale({ refs }: PinUpdatesDeps, pin: RefRecordVi
   }
 }
 
-/** Marks the first pin as having siblings, before one is created. That must not undo its removal. */
+/** Flags the first pin as having siblings, before one is created. That must not undo its removal. */
 async function flagSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promise<void> {
   const { name, root, replicas, lifetimeMs, sequence } = first
-  const metadata = { ...first.metadata, [MORE]: '1' }
+  const metadata = withFields(first.metadata, { hasSiblings: true })
   const options = { root, replicas, lifetimeMs, keep: DIGESTS_MAX, anew: true }
   await setPinRef(shell, name, {
     ...options,
@@ -186,13 +189,17 @@ export function requestOf(next: Next, now: RefRecordView | undefined): RefReques
   const { pin, digests, claims, isPut = false } = next
   const sequence = now?.sequence ?? 0
   const { root, replicas, lifetimeMs } = pin
-  const more = now?.metadata[MORE] === '1' ? { [MORE]: '1' } : {}
-  const marks = now?.root === undefined ? {} : now.metadata
-  const damage = omitUndefined({ [DAMAGED_MARK]: marks[DAMAGED_MARK], [ACCEPTED_MARK]: marks[ACCEPTED_MARK] })
-  const put =
-    isPut || now?.root === undefined ? [`${sequence + 1}:${randomBytes(PUT_ID_BYTES).toString('hex')}`] : []
-  const puts = omitUndefined({ [PUTS_KEY]: mergePuts([...put, now?.metadata[PUTS_KEY]]) })
-  const metadata = { ...metadataOf(pin, digests), ...claims, ...more, ...damage, ...puts }
+  const hasSiblings = fieldOf(now?.metadata, 'hasSiblings')
+  const damage = now?.root === undefined ? {} : onlyFields(now.metadata, 'damage', 'acceptedLosses')
+  const isNewPut = isPut || now?.root === undefined
+  const added = isNewPut ? [{ sequence: sequence + 1, id: randomBytes(PUT_ID_BYTES).toString('hex') }] : []
+  const metadata = {
+    ...metadataOf(pin, digests),
+    ...claims,
+    ...encodeFields({ hasSiblings }),
+    ...damage,
+    ...encodeFields({ puts: mergePuts([...added, ...putsOf(now)]) })
+  }
   return { root, replicas, lifetimeMs, keep: DIGESTS_MAX, metadata, ifSequence: sequence }
 }
 

@@ -11,8 +11,9 @@ import {
   changeByPut,
   claimsAnew,
   claimsWith,
-  DAMAGED_MARK,
+  fieldOf,
   groupOfPin,
+  hasField,
   isUnreadable,
   type PeerId,
   refId,
@@ -80,7 +81,9 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
       const refs = await (owner === undefined ? ownRefs(shell, siblings()) : shell.refs.list(owner))
       return refs.flatMap((ref) => {
         const pin = pinOf(ref)
-        return pin === undefined ? [] : { ...pin, ...(DAMAGED_MARK in ref.metadata && { isDamaged: true }) }
+        return pin === undefined
+          ? []
+          : { ...pin, ...(hasField(ref.metadata, 'damage') && { isDamaged: true }) }
       })
     },
     async replicasOf(root) {
@@ -145,7 +148,7 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     const createdMs = before?.createdMs ?? pin.createdMs
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
     // The claims of lost blocks were lost with them.
-    const isDamaged = before !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
+    const isDamaged = before !== undefined && hasField(now?.metadata, 'damage')
     const mayBeStale = now?.root !== undefined && (await isPossiblyStale(shell, now))
     const change = isDamaged || isRecovered ? 'anew' : changeByPut(now, { replicas, digests, mayBeStale })
     // Unless it adopts the upload's claims, the pin relies on those that it made before.
@@ -199,11 +202,11 @@ async function pinStored(
     const pin = { ...before, replicas, lifetimeMs }
     const isPermanent = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
     // A damaged pin must claim the blocks that were stored again, which a member of a group cannot do.
-    const isDamagedMember = groupOfPin(now) !== undefined && now?.metadata[DAMAGED_MARK] !== undefined
+    const isDamagedMember = groupOfPin(now) !== undefined && hasField(now?.metadata, 'damage')
     const hasClaims =
       now !== undefined && isPermanent && !isDamagedMember && !(await isPossiblyStale(state.shell, now))
     const claims = hasClaims ? sameClaims(now) : claimsAnew(now)
-    return { pin, digests: known && now?.metadata.digests, claims, isPut: true }
+    return { pin, digests: known && fieldOf(now?.metadata, 'digests'), claims, isPut: true }
   })
 }
 

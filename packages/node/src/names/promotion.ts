@@ -23,7 +23,7 @@ import type { RefView } from '../api/refs.ts'
 import { withoutPin } from '../claims/pin-record.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { Shell } from '../shell/shell.ts'
-import { type BucketGuardDeps, withDerivedMarks } from './bucket-guard.ts'
+import { type BucketGuardDeps, withDerivedFields } from './bucket-guard.ts'
 
 type PromotionDeps = Pick<Shell, 'id' | 'crypto' | 'core' | 'refs' | 'dispatch'> & BucketGuardDeps
 
@@ -60,7 +60,7 @@ export async function promote(
     const lineage = written(from)
     const { record: old } = complete
     const named = { ...old, metadata: withoutPin(old.metadata) }
-    const body = await withDerivedMarks(
+    const body = await withDerivedFields(
       shell,
       promotedBody({ ...next, self: shell.id, from: named, lineage })
     )

@@ -1,12 +1,11 @@
 /** The listing of all records with what they retain, for everything that walks the retained trees. */
 
-import type { Retention } from '@cairn/core'
-import { CairnError, type PeerId, type RefRecord } from '@cairn/core'
+import { CairnError, type PeerId, type RefRecord, type Retention } from '@cairn/core'
 import { forksOf, readName } from '../claims/checked-names.ts'
 import { retentionOf } from '../claims/trees.ts'
 import { titleOf } from '../health/name-status.ts'
 import type { Shell } from '../shell/shell.ts'
-import { hasOpenLog } from './log-marks.ts'
+import { hasOpenLog } from './log-headers.ts'
 
 export type RecordListingDeps = Pick<Shell, 'refs' | 'claimer' | 'core'>
 

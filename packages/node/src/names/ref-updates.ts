@@ -12,6 +12,7 @@ import {
   isClaimGroupName,
   leavesLogIntact,
   mayCreateName,
+  metadataEntries,
   newRefWriter,
   onRefWriter,
   type PeerId,
@@ -38,7 +39,7 @@ import { guardDraft } from './bucket-guard.ts'
 import { type NetworkPause, pauseFor } from './commit-pauses.ts'
 import { hasExpired } from './expiry.ts'
 import { retainForks } from './fork-pins.ts'
-import { endLog, hasOpenLog, withoutLogMark } from './log-marks.ts'
+import { endLog, hasOpenLog, withoutLogHeader } from './log-headers.ts'
 import { type ActionOf, ask, type RefsState, votersOnline } from './ref-state.ts'
 import { outcomeView, rootText, updateOf } from './ref-views.ts'
 import { withReplacementTime } from './replacement-time.ts'
@@ -203,11 +204,11 @@ export async function draftOf(
   const before = draft.chain.at(-1)?.record
   if (updateOptions.hasMergedForks !== true) checkInternalForksRetained(before, draft.body)
   const isOpen = before !== undefined && hasOpenLog(state.shell, before)
-  const retainsMark = updateOptions.foldsLog === true || (isOpen && leavesLogIntact(want))
-  if (isOpen && !retainsMark && !(await endLog(state, before)))
+  const retainsHeader = updateOptions.foldsLog === true || (isOpen && leavesLogIntact(want))
+  if (isOpen && !retainsHeader && !(await endLog(state, before)))
     return await draftOf(state, want, updateOptions)
   const body = updateOptions.isForClient ? draft.body : await bodyToSign(state, want, draft)
-  const next = retainsMark ? body : withoutLogMark(body)
+  const next = retainsHeader ? body : withoutLogHeader(body)
   const update = { before, next, want }
   return { ...draft, body: await guardDraft(state.shell, update, updateOptions) }
 }
@@ -288,8 +289,6 @@ export function wantOf(owner: PeerId, name: string, request: RefRequest): RefWan
     name,
     root: root === 'same' ? 'same' : root?.bytes,
     ...(ifRoot === undefined ? {} : { ifRoot: ifRoot.bytes }),
-    ...(metadata === undefined
-      ? {}
-      : { metadata: Object.entries(metadata).map(([key, value]) => ({ key, value })) })
+    ...(metadata === undefined ? {} : { metadata: metadataEntries(metadata) })
   }
 }

@@ -4,6 +4,7 @@ import {
   type Draft,
   encodeRefBody,
   type KnownRef,
+  metadataByKey,
   type PeerId,
   type RefAction,
   type RefEntry,
@@ -52,7 +53,7 @@ export function recordView(shell: RefViewsDeps, record: RefRecord): RefRecordVie
       const past = cidOf(root)
       return past === undefined ? { sequence } : { sequence, root: past }
     }),
-    metadata: Object.fromEntries(record.metadata.map(({ key, value }) => [key, value])),
+    metadata: metadataByKey(record.metadata),
     record: record.bytes
   }
 }

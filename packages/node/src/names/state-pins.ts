@@ -10,12 +10,15 @@ import {
   CairnError,
   claimGroupName,
   claimsInGroup,
-  DAMAGED_MARK,
+  fieldOf,
   groupOfPin,
+  hasField,
   hasOnlyGroupClaims,
+  haveSameFields,
   isAutomaticPin,
   isClaimGroupName,
-  toRefName
+  toRefName,
+  withoutFields
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin, PinRequest } from '../api/node.ts'
@@ -104,11 +107,12 @@ async function join(
     const live = known && now
     const { replicas = known?.replicas ?? shell.network.replicas, lifetimeMs = known?.lifetimeMs ?? 0 } =
       request
-    if (lifetimeMs > 0 || (live === undefined ? mustExist : DAMAGED_MARK in live.metadata)) return undefined
+    if (lifetimeMs > 0 || (live === undefined ? mustExist : hasField(live.metadata, 'damage')))
+      return undefined
     const group = claimGroupName(backup, replicas, shell.crypto.sha256)
     const claims = claimsInGroup(now, group)
     // The entries of a member cover its trees, unless an upload has added a digest record.
-    const isCovered = known !== undefined && live?.metadata.uploads === claims.uploads
+    const isCovered = known !== undefined && haveSameFields(live?.metadata ?? {}, claims, 'uploads')
     const trees = live === undefined ? [root] : rootsOfView(live)
     const size = isCovered
       ? known
@@ -117,19 +121,19 @@ async function join(
     const { blocks, bytes } = size
     const created = { root, upload: '', name: request.name, blocks, bytes, createdMs: Date.now() }
     const pin = { ...(known ?? created), owner: shell.claimer.id, replicas, lifetimeMs }
-    return { pin, digests: live?.metadata.digests, claims, isJoining: true, isPut }
+    return { pin, digests: fieldOf(live?.metadata, 'digests'), claims, isJoining: true, isPut }
   })
   return joined && { pin: joined, name: refName }
 }
 
-/** Ends the claims that a member had before it joined, and then removes their marks from its ref. */
+/** Ends the claims that a member had before it joined, and then removes their fields from its ref. */
 async function endReplacedClaims({ refs, claims, claimer }: StatePinsDeps, name: string): Promise<void> {
   const id = { owner: claimer.id, name }
   const ref = refs.local(id) // the record that `releaseReplaced` acts on
   const group = groupOfPin(ref)
   if (ref === undefined || group === undefined || hasOnlyGroupClaims(ref.metadata)) return
   await claims.releaseReplaced(id)
-  const { past: _, holds: __, ...metadata } = ref.metadata
+  const metadata = withoutFields(ref.metadata, 'pastUploads', 'hasOwnClaims')
   await refs.set(
     name,
     { root: 'same', metadata, ifSequence: ref.sequence, settle: true, anew: true },

@@ -25,7 +25,7 @@ export interface RefUpdateOptions {
   added?: Added | undefined
   /** The update obeys the bucket's own rules, so it may move or remove a bucket with versions or locks. */
   bucket?: boolean
-  /** The update comes from the commit path, which alone may set, move or drop the mark of a log. */
+  /** The update comes from the commit path, which alone may set, move or drop the header of a log. */
   foldsLog?: boolean
   /** The update maintains a claim group, whose root nobody else may change. */
   claimGroup?: boolean

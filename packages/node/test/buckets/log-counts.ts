@@ -8,7 +8,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Counters } from '../../src/api/counters.ts'
 import type { CairnNode } from '../../src/api/node.ts'
-import { markAt, refOf, withBucket, writeIntoLog } from '../support/bucket-log.ts'
+import { headerAt, refOf, withBucket, writeIntoLog } from '../support/bucket-log.ts'
 import { costOf, countsDuring, quiet } from '../support/cost.ts'
 import { assertConsistent } from '../support/fsck.ts'
 import { bytesHashedDuring } from '../support/hashed-bytes.ts'
@@ -43,7 +43,7 @@ async function membersOf({ nodes }: Nodes): Promise<[CairnNode, CairnNode, Cairn
   let members: readonly string[] = []
   await eventually(async () => {
     await writeIntoLog(voter)
-    members = markAt(voter)?.members ?? []
+    members = headerAt(voter)?.members ?? []
     return members.length === Math.min(5, nodes.length)
   }, 'a log on all voters')
   return members.map((id) => nodes.find((node) => node.id === id)) as [CairnNode, CairnNode, CairnNode]
@@ -95,7 +95,7 @@ counts(
     await eventually(async () => isOffline(leader) && isOffline(origin), 'the failure is detected')
     await eventually(async () => {
       await writeIntoLog(origin)
-      return markAt(origin)?.members.length === 2
+      return headerAt(origin)?.members.length === 2
     }, 'a log without the stopped voter')
     const degraded = await leastCounts([leader, origin], () => put(origin, randomBytes(4 * KIB)))
     assert.equal(

@@ -9,7 +9,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { StoredObject } from '../../src/api/buckets.ts'
 import type { CairnNode } from '../../src/api/node.ts'
-import { markAt, refOf, withBucket, writeIntoLog } from '../support/bucket-log.ts'
+import { headerAt, refOf, withBucket, writeIntoLog } from '../support/bucket-log.ts'
 import { quiet } from '../support/cost.ts'
 import { assertConsistent } from '../support/fsck.ts'
 import { eventually, type Nodes, shellOf } from '../support/nodes.ts'
@@ -40,7 +40,7 @@ logs(
     for (const node of nodes) await assertReadable(node, objects)
 
     const last = [...(await writeIntoLog(at(1))).keys()].at(-1) as string
-    const { id } = markAt(at(1)) ?? {}
+    const { id } = headerAt(at(1)) ?? {}
     const root = (await shellOf(at(0)).refs.get(refOf(at(0)), { latest: true }))?.root
     assert.ok(root && (await getObject(root, last, (cid) => at(0).get(cid))))
     const { key: _, ...object } = (await at(2).buckets.get('b', last)) as StoredObject
@@ -48,7 +48,7 @@ logs(
     assert.not.ok(await at(2).buckets.create('b'))
     await quiet(nodes)
     await assertConsistent(at(0))
-    assert.is(markAt(at(1))?.id, id, 'reads, copies and collection leave the log open')
+    assert.is(headerAt(at(1))?.id, id, 'reads, copies and collection leave the log open')
 
     const { sequence = 0 } = (await at(0).refs.get(refOf(at(0)), { latest: true })) ?? {}
     await shellOf(at(0)).refs.set(
@@ -56,7 +56,7 @@ logs(
       { root: 'same', keep: 1, ifSequence: sequence },
       shellOf(at(0)).claimer
     )
-    assert.is(markAt(at(0)), undefined)
+    assert.is(headerAt(at(0)), undefined)
     await assertReadable(at(1), objects)
   })
 )
@@ -90,7 +90,7 @@ logs(
     )
     await Promise.all(more.map(([key, content], i) => putObjects(net.at(i % 3), 'b', { [key]: content })))
     for (const [key, content] of more) objects.set(key, content)
-    const others = [0, 1, 2].filter((i) => net.at(i).id !== markAt(net.at(0))?.members[0])
+    const others = [0, 1, 2].filter((i) => net.at(i).id !== headerAt(net.at(0))?.members[0])
     await crashAndRestart(net, others)
     await assertReadable(net.at(others[0] as number), objects)
   })
@@ -132,7 +132,7 @@ logs(
     const { get } = reads
     reads.get = () => Promise.reject(new CairnError('NO_PROVIDER', 'the block is lost'))
     await refs.get(refOf(net.at(0)), { latest: true })
-    assert.is(markAt(net.at(0)), undefined)
+    assert.is(headerAt(net.at(0)), undefined)
     reads.get = get
     await assertReadable(net.at(0), objects)
   })
@@ -144,7 +144,7 @@ logs(
     const net = use(await withBucket(2)) // one sealed replica is enough to close
     const objects = await writeIntoLog(net.at(0))
     await shellOf(net.at(0)).refs.logs.closeAll()
-    assert.is(markAt(net.at(0)), undefined)
+    assert.is(headerAt(net.at(0)), undefined)
     await assertReadable(net.at(1), objects)
   })
 )

@@ -2,7 +2,7 @@
 // limit: 300 s
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { INLINE_MARK, isRefClaim, knownEntry, refId, TESTNET_RULES } from '@cairn/core'
+import { isRefClaim, knownEntry, refId, TESTNET_RULES } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { claimedFactors } from '../support/failed-proposals.ts'
@@ -45,7 +45,7 @@ files(
     const shell = shellOf(net.at(0))
     // Such a record was proposed without claims. Only its proposer votes for this one.
     shell.claims.claimProposal = async () => void (await Promise.all([net.at(1).stop(), net.at(2).stop()]))
-    const update = { root: cid, metadata: { [INLINE_MARK]: '2' } }
+    const update = { root: cid, metadata: { inline: '2' } }
     const proposing = shell.refs.set('notes', update, shell.claimer).catch(() => undefined)
     const id = refId({ owner: shell.claimer.id, name: 'notes' }, shell.crypto.sha256)
     await eventually(

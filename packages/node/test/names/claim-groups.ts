@@ -1,7 +1,7 @@
 /** Backup states that share their claims: what stays, what is freed, and conversion under interruptions. */
 // limit: 300 s
 import { cidOf, dagBlocks, keyOf } from '@cairn/blocks'
-import { CairnError, DAMAGED_MARK, groupOfPin, hasOnlyGroupClaims, isClaimGroupName } from '@cairn/core'
+import { CairnError, groupOfPin, hasOnlyGroupClaims, isClaimGroupName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -243,9 +243,9 @@ test(
 
     // The recovery of an earlier release marks the group, and does not rebuild it.
     await shell.store.delete([keyOf((await groupNow()).root as CID)])
-    await mustRefuse(await setGroup({ root: 'same', metadata: { [DAMAGED_MARK]: '1' } }))
+    await mustRefuse(await setGroup({ root: 'same', metadata: { damaged: '1' } }))
     await node.buckets.salvage((await refsOf(node)).pins[0]?.name ?? '', {})
-    assert.is((await groupNow()).metadata[DAMAGED_MARK], undefined)
+    assert.is((await groupNow()).metadata.damaged, undefined)
     await mustRetain(net, [1, 2])
   })
 )

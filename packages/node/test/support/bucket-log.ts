@@ -1,6 +1,6 @@
 /** A bucket named `b` whose log is open. */
 import { randomBytes } from 'node:crypto'
-import { logMarkOf } from '@cairn/core'
+import { fieldOf } from '@cairn/core'
 import type { CairnNode } from '../../src/api/node.ts'
 import { eventually, type Nodes, openNodes, shellOf } from './nodes.ts'
 import { putObjects } from './objects.ts'
@@ -9,7 +9,7 @@ import { putObjects } from './objects.ts'
 export const NO_LOGS = { attach() {}, journal: { replayed: [], setLive() {}, hasSpace: () => false } }
 
 export const refOf = (node: CairnNode) => ({ owner: shellOf(node).claimer.id, name: 'b' })
-export const markAt = (node: CairnNode) => logMarkOf(shellOf(node).refs.local(refOf(node))?.metadata ?? {})
+export const headerAt = (node: CairnNode) => fieldOf(shellOf(node).refs.local(refOf(node))?.metadata, 'log')
 
 export async function withBucket(count: number): Promise<Nodes> {
   const net = await openNodes(count)
@@ -21,10 +21,10 @@ export async function withBucket(count: number): Promise<Nodes> {
 export async function writeIntoLog(node: CairnNode, bytes = 4_096): Promise<Map<string, Buffer>> {
   const written = new Map<string, Buffer>()
   await eventually(async () => {
-    const [key, content, before] = [randomBytes(8).toString('hex'), randomBytes(bytes), markAt(node)]
+    const [key, content, before] = [randomBytes(8).toString('hex'), randomBytes(bytes), headerAt(node)]
     await putObjects(node, 'b', { [key]: content })
     written.set(key, content)
-    return before !== undefined && before.id === markAt(node)?.id
+    return before !== undefined && before.id === headerAt(node)?.id
   }, 'a write goes to the log')
   return written
 }

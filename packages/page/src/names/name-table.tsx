@@ -1,6 +1,6 @@
 /** The table of the names and pins of one section. */
 import { type BucketUsage, readNode } from '@cairn/blocks'
-import { BUCKET_CREATED, DEDUP_KEY, lastEdit, REPLACED_MARK } from '@cairn/core'
+import { fieldOf, hasField, lastEdit } from '@cairn/core'
 import { Archive, Database, Lock, Network } from 'lucide'
 import type { ComponentChildren } from 'preact'
 import { downloadOf } from '../browser/browser.tsx'
@@ -50,9 +50,11 @@ async function inspect({ root, ref, bytes }: NameEntry, signal: AbortSignal): Pr
   const measure = async () => {
     if (ref === undefined || ref.owner !== node.value?.network.owner) return undefined
     if (!isOwner.value || bytes !== undefined) return undefined
-    // A renamed or restored name has no mark, and the root of an encrypted bucket may be unreadable.
+    // A renamed or restored name has no such field, and the root of an encrypted bucket may be unreadable.
     const isBucket =
-      DEDUP_KEY in ref.metadata || BUCKET_CREATED in ref.metadata || (await typeOfRoot) === 'bucket'
+      hasField(ref.metadata, 'dedup') ||
+      hasField(ref.metadata, 'createdMs') ||
+      (await typeOfRoot) === 'bucket'
     return isBucket ? await client.bucket(ref.name).usage({ signal }) : undefined
   }
   const results = await Promise.allSettled([
@@ -71,7 +73,7 @@ function versionOf({ key, root, ref, putMs = 0 }: NameEntry): string {
 
 /** A renamed or restored folder has lost the time of its last edit, and shows that of its arrival. */
 const replacedMsOf = ({ ref }: NameEntry): number | undefined =>
-  Number.parseInt(ref?.metadata[REPLACED_MARK] ?? '', 10) || undefined
+  fieldOf(ref?.metadata, 'replaced')?.timeMs || undefined
 
 export function NameTable({ section, remarkOf, ...table }: Props) {
   const entries = listed.value.filter((entry) => entry.section === section)

@@ -1,7 +1,7 @@
 /** Dialog with what can be restored: entries of the trash, and deleted objects of a versioned bucket. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { TrashEntry } from '@cairn/client'
-import { counted, isMarked, sized } from '@cairn/core'
+import { counted, isGuardedBucket, sized } from '@cairn/core'
 import { ArchiveRestore, FolderInput, Trash2, Undo2 } from 'lucide'
 import { useState } from 'preact/hooks'
 import { useAction, useLoaded } from '../controls/action.tsx'
@@ -40,7 +40,7 @@ export function DeletedItems({ at, bucket }: { at?: Route; bucket?: WritableBuck
   const prefix = at?.path.map((name) => `${name}/`).join('') ?? ''
   const { value: objects, failure } = useLoaded(
     async (signal) =>
-      ref?.root && isMarked(ref.metadata)
+      ref?.root && isGuardedBucket(ref.metadata)
         ? await deletedBelow(ref.root, prefix, signal)
         : { all: [], more: false },
     [`${ref?.root}`]

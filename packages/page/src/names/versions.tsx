@@ -1,6 +1,6 @@
 /** Dialog with the retained earlier states of a name: those of its history, and those that backups pinned. */
 import { rootsKept } from '@cairn/client/internal'
-import { isMarked, lastEdit, sized } from '@cairn/core'
+import { isGuardedBucket, lastEdit, sized } from '@cairn/core'
 import { ArchiveRestore, Download, History } from 'lucide'
 import { useAction } from '../controls/action.tsx'
 import { Dialog } from '../controls/dialog.tsx'
@@ -45,7 +45,7 @@ export function EarlierStates({ at }: { at: Route }) {
   const named = entryAt(at)
   const states = named === undefined ? [] : statesOf(named)
   const ref = named?.ref
-  const isProtected = ref !== undefined && isMarked(ref.metadata)
+  const isProtected = ref !== undefined && isGuardedBucket(ref.metadata)
   // Pointing a backup's name at an old state restores no file, and hides the latest one from `cairn restore`.
   const isBackup = named !== undefined && sectionOfEntry(named) === 'Backups'
   const isRestorable =

@@ -1,6 +1,6 @@
 /** The file browser for a name or pin of this network, with the actions that the user's token allows. */
 import { parseCid } from '@cairn/blocks'
-import { CairnError, DEDUP_KEY, isMarked } from '@cairn/core'
+import { CairnError, hasField, isGuardedBucket } from '@cairn/core'
 import { FolderPlus, FolderUp, History, Lock, Network, Trash2, Upload } from 'lucide'
 import { Browser, Failure } from '../browser/browser.tsx'
 import { useLoaded } from '../controls/action.tsx'
@@ -84,7 +84,7 @@ export function Browse({ at }: { at: Route }) {
   // The web UI adds files to a name only in the clear, so in encrypted content it only restores.
   const bucket = isPlain ? writable?.name : undefined
   const folder = bucket === undefined ? undefined : { bucket, path: at.path }
-  const hasVersions = ref !== undefined && isMarked(ref.metadata)
+  const hasVersions = ref !== undefined && isGuardedBucket(ref.metadata)
 
   const share = ({ path }: Item) => shareAction({ root, path, rootName: title, isEncrypted: !isPlain })
   // Nodes cannot tell which blocks of encrypted content belong to one file.
@@ -157,7 +157,7 @@ export function Browse({ at }: { at: Route }) {
 
 /** After an edit by key, the time of the name says nothing of its other entries. */
 function storedMsOf(entry: NameEntry | undefined): number | undefined {
-  return entry?.bytes === undefined && DEDUP_KEY in (entry?.ref?.metadata ?? {}) ? undefined : entry?.putMs
+  return entry?.bytes === undefined && hasField(entry?.ref?.metadata, 'dedup') ? undefined : entry?.putMs
 }
 
 function EncryptedBadge() {

@@ -2,7 +2,7 @@
 import { HIDDEN_PREFIX, type TrashEntry, trashEntryOf } from '@cairn/blocks'
 import type { Pin, Ref } from '@cairn/client'
 import { isLinkPin, leastCopies, putFacts, writerOf } from '@cairn/client/internal'
-import { BUCKET_CREATED, backupReportOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
+import { backupReportOf, fieldOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
 import type { Route, Section } from '../text/route.ts'
@@ -139,7 +139,7 @@ function ofRef(ref: Ref, root: Pin['root']): NameEntry {
     putMs:
       details?.putMs ??
       backupReportOf(ref)?.atMs ??
-      (lastEdit(ref).timeMs || Number(ref.metadata[BUCKET_CREATED]) || undefined)
+      (lastEdit(ref).timeMs || fieldOf(ref.metadata, 'createdMs') || undefined)
   }
 }
 

@@ -1,5 +1,5 @@
 /** Sorts names and pins into files, buckets and backups, and hides earlier states and internal names. */
-import { BACKUP_REPORT, BUCKET_CREATED, backupReportOf, COPIES_NAME, counted } from '@cairn/core'
+import { backupReportOf, COPIES_NAME, counted, hasField } from '@cairn/core'
 import type { Section } from './route.ts'
 
 /** `photos` of `photos@7` and of `photos@2026-01-31T120000`; undefined for a title of anything else. */
@@ -28,8 +28,8 @@ const BACKUP_STATE = /^(.+)@\d{4}-\d\d-\d\dT\d{6}$/s
 /** @param backups the names that have states of a backup. Those of 0.2.0 have no report. */
 export function sectionOf({ name, ref }: Pick<Row, 'name' | 'ref'>, backups: ReadonlySet<string>): Section {
   if (ref === undefined) return BACKUP_STATE.test(name) ? 'Backups' : 'Files'
-  if (BACKUP_REPORT in ref.metadata || backups.has(name)) return 'Backups'
-  return BUCKET_CREATED in ref.metadata ? 'Buckets' : 'Files'
+  if (hasField(ref.metadata, 'backupReport') || backups.has(name)) return 'Backups'
+  return hasField(ref.metadata, 'createdMs') ? 'Buckets' : 'Files'
 }
 
 /** A run that finds no change adds no state, but renews the time of the name's last put. */

@@ -79,7 +79,7 @@ function statesOf(entry: NameEntry): Remnant[] {
   const { name, key } = entry
   const isSideName = (one: NameEntry): boolean =>
     Object.entries(SIDE_NAMES).some(
-      ([suffix, mark]) => one.name === name + suffix && one.ref && mark in one.ref.metadata
+      ([suffix, flag]) => one.name === name + suffix && one.ref && flag in one.ref.metadata
     )
   const all = [...pinnedStates(entry), ...(entry.ref ? (names.value ?? []).filter(isSideName) : [])]
   // Whoever cannot see an encrypted name may use the same one in plain text.

@@ -10,9 +10,9 @@ import {
   compareRefs,
   createBucketLeader,
   createClientWriter,
+  fieldOf,
   type LogRequest,
   leaderView,
-  logMarkOf,
   NO_VERSION,
   type Runtime,
   shuffle,
@@ -75,17 +75,17 @@ export function* untilLogsRest(world: BucketWorld, names: readonly string[]): Ta
   for (const untilMs = cluster.nowMs + IDLE_MS_MAX; ; yield* sleep(clock, POLL_MS)) {
     const running = [...world.members].filter((node) => cluster.nodes[node]?.up)
     // A node that is no learner may have an old record.
-    const marks = names.flatMap((name) => {
+    const headers = names.flatMap((name) => {
       const records = running.flatMap((node) => bestRecord(cluster, node, name) ?? [])
-      return logMarkOf(records.sort(compareRefs).at(-1)?.metadata ?? []) ?? []
+      return fieldOf(records.sort(compareRefs).at(-1)?.metadata, 'log') ?? []
     })
     const nodes = running.filter((node) =>
-      replicasOn(cluster, node).some(({ id }) => !marks.some((mark) => mark.id === id))
+      replicasOn(cluster, node).some(({ id }) => !headers.some((header) => header.id === id))
     )
-    const restless = marks.filter((mark) =>
-      mark.members
+    const restless = headers.filter((header) =>
+      header.members
         .map(nodeOf)
-        .some((node, i) => (running.includes(node) ? !hostAt(world, node).log.seemsFolded(mark) : i === 0))
+        .some((node, i) => (running.includes(node) ? !hostAt(world, node).log.seemsFolded(header) : i === 0))
     )
     if (nodes.length + restless.length === 0) return ''
     if (cluster.nowMs >= untilMs)

@@ -6,8 +6,8 @@
 import {
   claimSequence,
   collectionHorizon,
+  fieldOf,
   type LoggedBucket,
-  logMarkOf,
   type PeerId,
   type RefRecord
 } from '@cairn/core'
@@ -58,8 +58,8 @@ export function createLogAudit(): LogAudit {
       if (size < copies) lostPayload = `a fold relies on ${copies} copies of a payload that has ${size}`
     },
     onRecord(record) {
-      const mark = logMarkOf(record.metadata)
-      if (mark !== undefined) records.push({ ...mark, horizon: collectionHorizon(record) })
+      const header = fieldOf(record.metadata, 'log')
+      if (header !== undefined) records.push({ ...header, horizon: collectionHorizon(record) })
     },
     violation() {
       for (const { id, index, claim } of entries) {

@@ -1,13 +1,5 @@
 /** Directed scenarios of the bucket log. Each plays one seed, and returns the violated guarantee, if any. */
-import {
-  type Core,
-  logMarkOf,
-  pick,
-  type RefResult,
-  reconfigurationOf,
-  suspend,
-  type Task
-} from '@cairn/core'
+import { type Core, fieldOf, pick, type RefResult, reconfigurationOf, suspend, type Task } from '@cairn/core'
 import { SHARED, setRef } from '../cluster/refs.ts'
 import { cut, heal, partition } from '../engine/network.ts'
 import { feed, kill, peerOf, stall } from '../engine/simulation.ts'
@@ -167,7 +159,7 @@ export function supersededOpening(seed: number): Promise<string | undefined> {
       cluster.refs.onHold = onHold
       partition(cluster.network, [[rival]])
       for (const propose of proposals) propose()
-      yield* until(stage, () => logMarkOf(bestRecord(cluster, leader, NAME)?.metadata ?? []) !== undefined)
+      yield* until(stage, () => fieldOf(bestRecord(cluster, leader, NAME)?.metadata, 'log') !== undefined)
       // The leader waits for the last vote before it confirms, which leaves time for a read.
       yield* runAll([get(stage, leader), isolateLeader()])
     }
@@ -244,7 +236,7 @@ export function refChangedByOthers(seed: number): Promise<string | undefined> {
 }
 
 /**
- * The voters change under an open log: two records pass its mark on, two of its three members leave, or two
+ * The voters change under an open log: two records pass its header on, two of its three members leave, or two
  * nodes join and two members are lost soon after.
  */
 export function votersChange(seed: number): Promise<string | undefined> {

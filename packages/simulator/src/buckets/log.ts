@@ -9,10 +9,10 @@ import {
   type Core,
   collectionHorizon,
   createBucketLog,
+  fieldOf,
   type LogCommitPorts,
   type LogStorage,
   lastIndex,
-  logMarkOf,
   logView,
   pick,
   type RefRecord,
@@ -118,7 +118,7 @@ export function createLog(
       return decided
     },
     *fold({ root, metadata }, entries, inDoubt) {
-      const { quorum = 0 } = logMarkOf(metadata) ?? {}
+      const { quorum = 0 } = fieldOf(metadata, 'log') ?? {}
       for (const [i, entry] of entries.entries())
         logAudit.onFold(entry.changes, i >= entries.length - inDoubt ? 1 : quorum)
       yield* sleep(process, options.foldMs)

@@ -40,7 +40,7 @@ export const LOG_MUTANTS = [
     experiment: 'deposedLogLeader',
     seed: 3,
     file: 'core/src/buckets/log/leader.ts',
-    find: 'copies >= leader.mark.quorum',
+    find: 'copies >= leader.header.quorum',
     put: 'copies >= 1'
   },
   {
@@ -85,16 +85,16 @@ export const LOG_MUTANTS = [
     name: 'a closing forgets the deduplication table of the entries',
     experiment: 'batchAcrossLogs',
     file: 'core/src/buckets/log/closing.ts',
-    find: '= metadataAfter(ref.metadata, entries)',
-    put: '= ref.metadata'
+    find: 'withoutFields(metadataAfter(ref.metadata, entries),',
+    put: 'withoutFields(ref.metadata,'
   },
   {
     name: 'a checkpoint forgets the deduplication table of the entries',
     experiment: 'batchAcrossLogs',
     seed: 2,
     file: 'core/src/buckets/log/checkpoints.ts',
-    find: '...metadataAfter(from.metadata, entries)',
-    put: '...from.metadata'
+    find: 'withFields(metadataAfter(from.metadata, entries),',
+    put: 'withFields(from.metadata,'
   },
   {
     name: "a client's tree is installed below an open log",
@@ -107,7 +107,7 @@ export const LOG_MUTANTS = [
     name: 'an entry ignores the horizon of the checkpoint in flight',
     experiment: 'slowFolds',
     file: 'core/src/buckets/log/commits.ts',
-    find: '{ ...record.metadata, [LOG_MARK]: formatLogMark(mark) }',
+    find: 'withFields(record.metadata, { log: header })',
     put: '{ ...record.metadata }'
   },
   {

@@ -1,5 +1,5 @@
 // limit: 120 s
-import { dropRef, RESOLVED_FORKS, type RefRecord, resolvingForks } from '@cairn/core'
+import { dropRef, type RefRecord, resolvingForks } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {
@@ -90,8 +90,8 @@ quorums('a fork outlasts later updates and restarts, until it is resolved', () =
   rejoin(1)
   settle()
   assert.equal(everywhere(), [[3], [3], [3], [3], [3]])
-  const value = resolvingForks({}, forksAt(cluster, 0))[RESOLVED_FORKS]
-  writeName(cluster, 0, 31, { metadata: [{ key: RESOLVED_FORKS, value }] })
+  const value = resolvingForks({}, forksAt(cluster, 0))['resolved-forks']
+  writeName(cluster, 0, 31, { metadata: [{ key: 'resolved-forks', value }] })
   writeName(cluster, 0, 32, { metadata: [] })
   settle()
   assert.equal(everywhere(), [[], [], [], [], []])

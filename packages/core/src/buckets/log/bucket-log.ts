@@ -1,7 +1,7 @@
 /** Entry point of the bucket log: its operations on one node, and that node's answers to the others. */
 import type { PeerId } from '../../base/block.ts'
 import type { Task } from '../../base/task.ts'
-import type { LogMark } from '../../refs/rules/log-mark.ts'
+import type { LogHeader } from '../../refs/rules/fields.ts'
 import { type CommitReply, noSuchBucket } from '../batch.ts'
 import type { BatchCommitter } from '../commit.ts'
 import type { BucketRecord } from '../ports.ts'
@@ -11,7 +11,7 @@ import { sealLog } from './closing.ts'
 import { createLogCommit, type LogCommitPorts } from './commits.ts'
 import { endLog, maintainLogs } from './maintenance.ts'
 import { ACCEPTED, type LoggedBucket, type LogReply, type LogRequest, lastIndex, REFUSED } from './ports.ts'
-import { createLogReader, markOf } from './reader.ts'
+import { createLogReader, headerOf } from './reader.ts'
 import { pageOf } from './replicas.ts'
 import {
   afterTransition,
@@ -39,12 +39,12 @@ export interface BucketLog<Ref extends BucketRecord, Request, Changes> {
    */
   checkpoint(name: string, horizon?: number): Task<void>
   /**
-   * Seals the log. Returns true if it has no entries after the mark's, so that any successor of that record
-   * may drop the mark. @throws TOO_FEW_REPLICAS
+   * Seals the log. Returns true if it has no entries after the header's, so that any successor of that record
+   * may drop the header. @throws TOO_FEW_REPLICAS
    */
-  seal(name: string, mark: LogMark): Task<boolean>
-  /** Whether this node is a member that has no entry after the mark's. It may have missed some. */
-  seemsFolded(mark: LogMark): boolean
+  seal(name: string, header: LogHeader): Task<boolean>
+  /** Whether this node is a member that has no entry after the header's. It may have missed some. */
+  seemsFolded(header: LogHeader): boolean
   serve(from: PeerId, request: LogRequest<Changes>): Task<LogReply<Changes>>
   /** Closes every log of which this node has a replica, the latest first. @throws TOO_FEW_REPLICAS */
   closeAll(): Task<void>
@@ -69,17 +69,17 @@ export function createBucketLog<Ref extends BucketRecord, Request, Update, Chang
     readClosed: (name) => close(state, name),
     *checkpoint(name, horizon = 0) {
       const version = yield* read(name)
-      const mark = markOf(version)
-      if (mark === undefined || (!version?.log?.entries.length && mark.horizon >= horizon)) return
-      const request = { type: 'checkpoint', name, id: mark.id, horizon } as const
-      const leader = mark.members.slice(0, 1)
+      const header = headerOf(version)
+      if (header === undefined || (!version?.log?.entries.length && header.horizon >= horizon)) return
+      const request = { type: 'checkpoint', name, id: header.id, horizon } as const
+      const leader = header.members.slice(0, 1)
       const timeoutMs = QUORUM_MS + CHECKPOINT_REQUESTS * view.slackMs()
       const [done] = yield* accepting(state.ports, leader, request, { quorum: 1, timeoutMs })
-      if (done === undefined) yield* close(state, name, mark.id)
+      if (done === undefined) yield* close(state, name, header.id)
     },
-    *seal(name, mark) {
-      stopLeading(state, name, mark.id)
-      return (yield* sealLog(state.ports, name, mark, false))?.entries.length === 0
+    *seal(name, header) {
+      stopLeading(state, name, header.id)
+      return (yield* sealLog(state.ports, name, header, false))?.entries.length === 0
     },
     seemsFolded({ id, folded }) {
       const replica = replicas.all.get(id)
@@ -134,7 +134,7 @@ function* serveAsLeader<Ref extends BucketRecord, Changes>(
   if (leader === undefined) return REFUSED
   if (request.type === 'checkpoint')
     return (yield* checkpointNow(state, leader, request.horizon)) ? ACCEPTED : REFUSED
-  const { folded } = leader.mark
+  const { folded } = leader.header
   const entries = leader.entries.slice(0, leader.committed - folded)
   const page = pageOf(state.ports.changes, { folded, entries }, request.after)
   // Only a closing needs the tables, which grow with the number of writing nodes.

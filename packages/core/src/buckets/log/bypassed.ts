@@ -1,5 +1,5 @@
 /** The entries of a log that a forced recovery has bypassed, so that no closing has folded them. */
-import { logMarkOf } from '../../refs/rules/log-mark.ts'
+import { fieldOf } from '../../refs/rules/metadata.ts'
 import type { RefRecord } from '../../refs/rules/record.ts'
 import type { LogEntry, StoredReplica } from './ports.ts'
 
@@ -11,7 +11,9 @@ export function bypassedEntries<Changes>(
   { id, namedBy, folded, entries }: StoredReplica<Changes>,
   { best, forks }: { best: Pick<RefRecord, 'epoch'>; forks: readonly Pick<RefRecord, 'metadata'>[] }
 ): LogEntry<Changes>[] {
-  const marks = forks.flatMap(({ metadata }) => logMarkOf(metadata) ?? []).filter((mark) => mark.id === id)
-  if (best.epoch === namedBy.epoch && marks.length === 0) return []
-  return entries.slice(Math.max(0, ...marks.map((mark) => mark.folded - folded)))
+  const headers = forks
+    .flatMap(({ metadata }) => fieldOf(metadata, 'log') ?? [])
+    .filter((header) => header.id === id)
+  if (best.epoch === namedBy.epoch && headers.length === 0) return []
+  return entries.slice(Math.max(0, ...headers.map((header) => header.folded - folded)))
 }

@@ -1,7 +1,7 @@
 /** Requests to the members of a log, with timeouts. */
 import type { PeerId } from '../../base/block.ts'
 import { type Runtime, startTask, suspend, type Task } from '../../base/task.ts'
-import type { LogMark } from '../../refs/rules/log-mark.ts'
+import type { LogHeader } from '../../refs/rules/fields.ts'
 import type { BucketRecord } from '../ports.ts'
 import type { LogPorts, LogRequest } from './ports.ts'
 
@@ -90,17 +90,17 @@ export function* accepting<Changes>(
  * Whether a quorum is unsealed, so that no node had closed the log when the call began. The leader is not
  * asked: the caller must find it unsealed too.
  */
-export function* confirm<Changes>(ports: Ports<Changes>, name: string, mark: LogMark): Task<boolean> {
+export function* confirm<Changes>(ports: Ports<Changes>, name: string, header: LogHeader): Task<boolean> {
   const { view } = ports
-  const quorum = mark.quorum - 1
+  const quorum = header.quorum - 1
   if (quorum <= 0) return true
   const distanceTo = (peer: PeerId) => (peer === view.self ? -1 : view.roundTripMs(peer))
-  const others = mark.members
+  const others = header.members
     .slice(1)
     .filter(view.isOnline)
     .sort((a, b) => distanceTo(a) - distanceTo(b))
   const nearest = others.slice(0, quorum)
-  const request = { type: 'confirm', name, id: mark.id } as const
+  const request = { type: 'confirm', name, id: header.id } as const
   const timeoutMs = HEDGE_MS + 2 * Math.max(0, ...nearest.map(distanceTo))
   if ((yield* accepting(ports, nearest, request, { quorum, timeoutMs })).length >= quorum) return true
   return (yield* accepting(ports, others, request, { quorum })).length >= quorum

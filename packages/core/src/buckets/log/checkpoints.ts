@@ -3,7 +3,7 @@
  * contains every entry that was decided under a lower collection horizon than its own.
  */
 import { startTask, type Task } from '../../base/task.ts'
-import { formatLogMark, LOG_MARK } from '../../refs/rules/log-mark.ts'
+import { withFields } from '../../refs/rules/metadata.ts'
 import { claimSequence } from '../../refs/rules/retention.ts'
 import type { BucketRecord, LiveBucket } from '../ports.ts'
 import { accepting } from './calls.ts'
@@ -37,7 +37,7 @@ export function* checkpointNow<Ref extends BucketRecord, Changes>(
   // No upload claims above the next record.
   const horizon = Math.min(wanted, claimSequence(leader.record) + 1)
   const hasHorizon = () => state.ports.horizonOf(leader.record) >= horizon
-  const isDone = () => leader.mark.folded >= committed && hasHorizon()
+  const isDone = () => leader.header.folded >= committed && hasHorizon()
   const mayStart = () => !leader.isCheckpointing && (hasHorizon() || !leader.isDeciding)
   for (;;) {
     yield* leader.changed.until(() => isDone() || leader.isDeposed || mayStart())
@@ -51,18 +51,18 @@ function startCheckpoint<Ref extends BucketRecord, Changes>(
   leader: Leader<Ref, Changes>,
   wantedHorizon: number
 ): void {
-  const { name, mark, recent } = leader
+  const { name, header, recent } = leader
   const [nowMs, sequence] = [state.ports.runtime.nowMs(), claimSequence(leader.record)]
   if (leader.entries.length > 0) recent.push({ atMs: nowMs, sequence })
   if (!leader.isDeciding) {
     const aged = recent.findLast(({ atMs }) => nowMs >= atMs + state.ports.horizonMs())?.sequence ?? 0
-    const horizon = Math.max(mark.horizon, aged, Math.min(wantedHorizon, sequence))
+    const horizon = Math.max(header.horizon, aged, Math.min(wantedHorizon, sequence))
     recent.splice(0, recent.findLastIndex((one) => one.sequence <= horizon) + 1)
-    leader.mark = { ...mark, horizon }
+    leader.header = { ...header, horizon }
   }
   // The closing repeats the work, and reports a lasting failure.
   const giveUp = () =>
-    stopLeading(state, name, mark.id) && inBackground(state, name, close(state, name, mark.id))
+    stopLeading(state, name, header.id) && inBackground(state, name, close(state, name, header.id))
   leader.isCheckpointing = true
   startTask(checkpoint(state, leader), (isDone) => isDone || giveUp(), giveUp)
 }
@@ -73,24 +73,24 @@ function* checkpoint<Ref extends BucketRecord, Changes>(
 ): Task<boolean> {
   const { ports } = state
   const { name, record: from, entries, bytes } = leader
-  const mark = { ...leader.mark, folded: lastSent(leader) }
-  if (!(yield* isCommitted(leader, mark.folded))) return false
+  const header = { ...leader.header, folded: lastSent(leader) }
+  if (!(yield* isCommitted(leader, header.folded))) return false
   const to = entries.length === 0 ? 'same' : yield* ports.fold(from, entries, 0)
   if (leader.isDeposed) return false // it would only compete with the closing
-  const metadata = { ...metadataAfter(from.metadata, entries), [LOG_MARK]: formatLogMark(mark) }
+  const metadata = withFields(metadataAfter(from.metadata, entries), { log: header })
   leader.record = (yield* ports.register.swap(name, {
     from,
     to,
     metadata,
     reserve: false
   })) as LiveBucket<Ref>
-  leader.mark = mark
+  leader.header = header
   leader.entries = leader.entries.slice(entries.length)
   leader.bytes -= bytes
   leader.unfoldedMs = ports.runtime.nowMs()
   leader.isCheckpointing = false
   if (entries.length > 0 && leader.entries.length === 0) {
-    const request = { type: 'trim', name, id: mark.id, ...takeTrim(leader) } as const
+    const request = { type: 'trim', name, id: header.id, ...takeTrim(leader) } as const
     inBackground(state, name, accepting(ports, [...leader.active.keys()], request, { quorum: 0 }))
   }
   leader.changed.notify()

@@ -1,14 +1,14 @@
 /**
  * The end of a log, by any node: seal enough members to meet every quorum, fold the longest replica, and
- * commit that root without the mark. Compare-and-swap decides between concurrent attempts.
+ * commit that root without the header. Compare-and-swap decides between concurrent attempts.
  */
 import type { PeerId } from '../../base/block.ts'
 import { CairnError } from '../../base/errors.ts'
 import type { Task } from '../../base/task.ts'
-import { LOG_MARK, type LogMark, logMarkOf } from '../../refs/rules/log-mark.ts'
+import type { LogHeader } from '../../refs/rules/fields.ts'
+import { fieldOf, withFields, withoutFields } from '../../refs/rules/metadata.ts'
 import { fromRefName, refNameArgument } from '../../refs/rules/name.ts'
 import { compareAndSwap } from '../compare-and-swap.ts'
-import { DEDUP_KEY } from '../dedup.ts'
 import type { BucketMetadata, BucketRecord, LiveBucket } from '../ports.ts'
 import { gather, QUORUM_MS, STRAGGLER_MS } from './calls.ts'
 import { type LogEntry, type LogPorts, PIPELINE_ENTRIES_MAX } from './ports.ts'
@@ -34,13 +34,13 @@ export function* readClosed<Ref extends BucketRecord, Update, Changes>(
     isIdempotent: true,
     freesSpace: () => true, // the entries have been acknowledged, so a full cluster must take their index
     *attempt({ ref, full }) {
-      const mark = ref?.root === undefined ? undefined : logMarkOf(ref.metadata)
-      if (ref === undefined || mark === undefined || mark.id !== (id ?? mark.id)) return { ref }
-      const log = yield* sealLog(ports, name, mark, ref.epoch > mark.epoch)
+      const header = ref?.root === undefined ? undefined : fieldOf(ref.metadata, 'log')
+      if (ref === undefined || header === undefined || header.id !== (id ?? header.id)) return { ref }
+      const log = yield* sealLog(ports, name, header, ref.epoch > header.epoch)
       if (log === undefined) return undefined
       const { entries, inDoubt } = log
       const to = entries.length === 0 ? 'same' : yield* ports.fold(ref as LiveBucket<Ref>, entries, inDoubt)
-      const { [LOG_MARK]: _, ...metadata } = metadataAfter(ref.metadata, entries)
+      const metadata = withoutFields(metadataAfter(ref.metadata, entries), 'log')
       return { ref: yield* register.swap(name, { from: ref, to, metadata, reserve: full !== undefined }) }
     }
   })
@@ -52,17 +52,17 @@ export function metadataAfter(
   entries: readonly LogEntry<unknown>[]
 ): BucketMetadata {
   const last = entries.at(-1)
-  return last === undefined ? metadata : { ...metadata, [DEDUP_KEY]: last.dedup }
+  return last === undefined ? metadata : withFields(metadata, { dedup: last.dedup })
 }
 
 /**
- * The entries after the mark's, which include every committed one. Undefined if the mark is outdated.
+ * The entries after the header's, which include every committed one. Undefined if the header is outdated.
  * @param isRecovery the missing members are lost for good
  */
 export function* sealLog<Ref extends BucketRecord, Update, Changes>(
   ports: LogPorts<Ref, Update, Changes>,
   name: string,
-  { id, folded, members, quorum }: LogMark,
+  { id, folded, members, quorum }: LogHeader,
   isRecovery: boolean
 ): Task<{ entries: LogEntry<Changes>[]; inDoubt: number } | undefined> {
   // If too many members have lost state, the bucket continues from what they have left.

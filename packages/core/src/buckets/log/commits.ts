@@ -4,7 +4,7 @@
  */
 import { CairnError } from '../../base/errors.ts'
 import type { Task } from '../../base/task.ts'
-import { formatLogMark, LOG_MARK } from '../../refs/rules/log-mark.ts'
+import { withFields } from '../../refs/rules/metadata.ts'
 import type { CommitReply, WriteBatch } from '../batch.ts'
 import {
   type BatchCommitter,
@@ -61,7 +61,7 @@ export function createLogCommit<Ref extends BucketRecord, Request, Update, Chang
     batches: readonly WriteBatch<Request>[],
     onOrdered: (() => void) | undefined
   ): Task<CommitReply[] | undefined> {
-    const { name, mark } = leader
+    const { name, header } = leader
     yield* isCommitted(leader, lastSent(leader) + 1 - PIPELINE_ENTRIES_MAX)
     const decision = takesEntries(ports, leader) ? yield* decideEntry(ports, leader, batches) : undefined
     if (decision === undefined || leaderOf(state, { name }) !== leader) return undefined
@@ -80,9 +80,9 @@ export function createLogCommit<Ref extends BucketRecord, Request, Update, Chang
     leader.changed.notify()
     checkpointIfDue(state, leader)
     onOrdered?.()
-    const isOpen = needsCommit || (yield* confirm(state.ports, name, mark))
+    const isOpen = needsCommit || (yield* confirm(state.ports, name, header))
     if (isOpen && (yield* isCommitted(leader, index))) return decision.repliesAt(table.version)
-    if (stopLeading(state, name, mark.id)) countFailure(state, name)
+    if (stopLeading(state, name, header.id)) countFailure(state, name)
     return batches.map(() => 'interrupted')
   }
 
@@ -99,12 +99,12 @@ export function createLogCommit<Ref extends BucketRecord, Request, Update, Chang
 
 function takesEntries<Ref extends BucketRecord, Changes>(
   { view, limits, storage, known }: LogPorts<Ref, unknown, Changes>,
-  { name, record, mark, active, bytes, dedup, hasFailed, isCheckpointing }: Leader<Ref, Changes>
+  { name, record, header, active, bytes, dedup, hasFailed, isCheckpointing }: Leader<Ref, Changes>
 ): boolean {
   const isOvertaken = (known(name)?.sequence ?? 0) > record.sequence + Number(isCheckpointing)
   const isLong =
     bytes > BACKLOG_CHECKPOINTS_MAX * limits.checkpointBytes || dedup.entries.length > SESSIONS_MAX
-  const hasQuorum = [...active.keys()].filter(view.isOnline).length >= mark.quorum
+  const hasQuorum = [...active.keys()].filter(view.isOnline).length >= header.quorum
   return hasQuorum && !hasFailed && !isOvertaken && !isLong && storage.hasSpace()
 }
 
@@ -114,11 +114,11 @@ function* decideEntry<Ref extends BucketRecord, Request, Changes>(
   leader: Leader<Ref, Changes>,
   batches: readonly WriteBatch<Request>[]
 ): Task<GroupDecision<Request, Changes> | undefined> {
-  const { name, record, mark, entries, dedup } = leader
+  const { name, record, header, entries, dedup } = leader
   const { epoch } = record
   // The entry must obey the horizon of a checkpoint that is still in flight.
-  const metadata = { ...record.metadata, [LOG_MARK]: formatLogMark(mark) }
-  const latest = { ...record, metadata, log: { name, id: mark.id, folded: mark.folded, entries } }
+  const metadata = withFields(record.metadata, { log: header })
+  const latest = { ...record, metadata, log: { name, id: header.id, folded: header.folded, entries } }
   // A sender may learn of that checkpoint before the leader does.
   const bases = batches.flatMap(({ base }) => (base.epoch === epoch ? base.sequence : []))
   const before = { ...dedup, version: { epoch, sequence: Math.max(record.sequence, ...bases) } }
@@ -171,12 +171,12 @@ function* commitOpening<Ref extends BucketRecord, Update, Changes>(
   proposal: BucketProposal<Ref, Update>
 ): Task<Ref> {
   const { register, runtime } = state.ports
-  const mark = yield* openLog(state.ports, name, proposal.from as Ref)
+  const header = yield* openLog(state.ports, name, proposal.from as Ref)
   try {
-    if (mark === undefined) return yield* register.swap(name, proposal)
-    const metadata = { ...proposal.metadata, [LOG_MARK]: formatLogMark(mark) }
+    if (header === undefined) return yield* register.swap(name, proposal)
+    const metadata = withFields(proposal.metadata, { log: header })
     const record = (yield* register.swap(name, { ...proposal, metadata })) as LiveBucket<Ref>
-    state.leaders.set(name, createLeader(name, record, mark, runtime.nowMs()))
+    state.leaders.set(name, createLeader(name, record, header, runtime.nowMs()))
     return record
   } finally {
     if (!state.leaders.has(name)) countFailure(state, name)

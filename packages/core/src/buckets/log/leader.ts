@@ -4,18 +4,19 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import type { Task } from '../../base/task.ts'
-import { formatLogMark, type LogMark } from '../../refs/rules/log-mark.ts'
+import type { LogHeader } from '../../refs/rules/fields.ts'
+import { encodeField, fieldOf } from '../../refs/rules/metadata.ts'
 import { METADATA_MAX, METADATA_VALUE_BYTES_MAX } from '../../refs/rules/record.ts'
 import { claimSequence } from '../../refs/rules/retention.ts'
-import { DEDUP_KEY, type DedupTable, readDedup } from '../dedup.ts'
+import { type DedupTable, readDedup } from '../dedup.ts'
 import type { BucketRecord, LiveBucket } from '../ports.ts'
 import { accepting, gather, QUORUM_MS, STRAGGLER_MS } from './calls.ts'
 import { type Condition, createCondition } from './condition.ts'
 import { LAG_ENTRIES_MAX, type LogEntry, type LogPorts, type LogRequest, type Trim } from './ports.ts'
 
-/** What checkpoints may add to the mark, and commits to the metadata. */
+/** What checkpoints may add to the header, and commits to the metadata. */
 const LATER_DIGITS = 24
-const LATER_MARKS = 4
+const LATER_KEYS = 4
 /** Wait for further copies between sites, ms. A distant member must not set the latency of all writes. */
 const DISTANT_STRAGGLER_MS = 25
 
@@ -23,9 +24,9 @@ export interface Leader<Ref extends BucketRecord, Changes> {
   readonly name: string
   /** The latest final record. */
   record: LiveBucket<Ref>
-  /** Its mark, with the horizon of the checkpoint in flight. */
-  mark: LogMark
-  /** The entries after the mark's, committed or in flight. */
+  /** Its header, with the horizon of the checkpoint in flight. */
+  header: LogHeader
+  /** The entries after the header's, committed or in flight. */
   entries: readonly LogEntry<Changes>[]
   bytes: number
   /** The index of the last committed entry. */
@@ -54,47 +55,47 @@ export interface Leader<Ref extends BucketRecord, Changes> {
 
 type Ports<Ref extends BucketRecord, Changes> = LogPorts<Ref, unknown, Changes>
 
-export const lastSent = ({ mark, entries }: Leader<BucketRecord, unknown>): number =>
-  mark.folded + entries.length
+export const lastSent = ({ header, entries }: Leader<BucketRecord, unknown>): number =>
+  header.folded + entries.length
 
 /**
  * Creates the replicas of a log that the successor of `from` may name. They exist before that record does, so
- * no seal can precede one. Undefined if too few voters accept, or the record has no space for the mark.
+ * no seal can precede one. Undefined if too few voters accept, or the record has no space for the header.
  */
 export function* openLog<Ref extends BucketRecord, Changes>(
   ports: Ports<Ref, Changes>,
   name: string,
   from: Ref
-): Task<LogMark | undefined> {
+): Task<LogHeader | undefined> {
   const { runtime, view } = ports
   const { online, quorum } = view.voters(name)
   const voters = [view.self, ...online.filter((peer) => peer !== view.self)]
   const [id, { epoch }] = [runtime.newId(), from]
-  const mark = { id, epoch, folded: 0, horizon: ports.horizonOf(from), quorum, members: voters }
+  const header = { id, epoch, folded: 0, horizon: ports.horizonOf(from), quorum, members: voters }
   const fits =
-    formatLogMark(mark).length + LATER_DIGITS <= METADATA_VALUE_BYTES_MAX &&
-    Object.keys(from.metadata).length + LATER_MARKS <= METADATA_MAX
+    encodeField('log', header).length + LATER_DIGITS <= METADATA_VALUE_BYTES_MAX &&
+    Object.keys(from.metadata).length + LATER_KEYS <= METADATA_MAX
   if (!online.includes(view.self) || online.length < quorum || !fits) return undefined
   const request = { type: 'open', name, id, namedBy: { epoch, sequence: from.sequence + 1 } } as const
   const members = yield* accepting(ports, voters, request, {
     quorum,
     stragglerMs: STRAGGLER_MS + view.slackMs()
   })
-  return members.length >= quorum && members[0] === view.self ? { ...mark, members } : undefined
+  return members.length >= quorum && members[0] === view.self ? { ...header, members } : undefined
 }
 
 /** @param record the final record that has opened the log */
 export function createLeader<Ref extends BucketRecord, Changes>(
   name: string,
   record: LiveBucket<Ref>,
-  mark: LogMark,
+  header: LogHeader,
   nowMs: number
 ): Leader<Ref, Changes> {
   const sequence = claimSequence(record) - 1
   return {
     name,
     record,
-    mark,
+    header,
     entries: [],
     bytes: 0,
     committed: 0,
@@ -104,17 +105,17 @@ export function createLeader<Ref extends BucketRecord, Changes>(
     isCheckpointing: false,
     isDeposed: false,
     hasFailed: false,
-    active: new Map(mark.members.map((peer) => [peer, 0])),
+    active: new Map(header.members.map((peer) => [peer, 0])),
     lagging: new Set(),
     onHolders: [],
-    dedup: readDedup(record.metadata[DEDUP_KEY], record),
-    recent: mark.horizon < sequence ? [{ atMs: nowMs, sequence }] : [],
+    dedup: readDedup(fieldOf(record.metadata, 'dedup'), record),
+    recent: header.horizon < sequence ? [{ atMs: nowMs, sequence }] : [],
     changed: createCondition()
   }
 }
 
-export function takeTrim({ mark, onHolders }: Leader<BucketRecord, unknown>): Trim {
-  return { folded: mark.folded, onHolders: onHolders.splice(0) }
+export function takeTrim({ header, onHolders }: Leader<BucketRecord, unknown>): Trim {
+  return { folded: header.folded, onHolders: onHolders.splice(0) }
 }
 
 /** Returns false if the entry may not be committed. The leader must then stop. */
@@ -138,7 +139,7 @@ export function* append<Ref extends BucketRecord, Changes>(
   const index = lastSent(leader)
   const copies = yield* replicate(ports, leader, index, entry)
   leader.inFlightBytes -= bytes + payloadBytes
-  if ((yield* isCommitted(leader, index - 1)) && copies >= leader.mark.quorum) leader.committed = index
+  if ((yield* isCommitted(leader, index - 1)) && copies >= leader.header.quorum) leader.committed = index
   else leader.hasFailed = true
   leader.changed.notify()
 }
@@ -152,12 +153,12 @@ function* replicate<Ref extends BucketRecord, Changes>(
 ): Task<number> {
   const { runtime, view } = ports
   const { name, active, lagging } = leader
-  const { id, quorum } = leader.mark
+  const { id, quorum } = leader.header
   for (const [peer, last] of active) if (index > last + LAG_ENTRIES_MAX) active.delete(peer)
   const members = [...active.keys()]
   const lacking = new Set(ports.holdersOf(entry.changes))
   // A dropped member gets its payloads by repair, so that no requests pile up for it.
-  const others = [...lacking].filter((peer) => !leader.mark.members.includes(peer) && view.isOnline(peer))
+  const others = [...lacking].filter((peer) => !leader.header.members.includes(peer) && view.isOnline(peer))
   const peers = [...members, ...others]
   const request: LogRequest<Changes> = { type: 'append', name, id, index, entry, ...takeTrim(leader) }
   const stragglerMs = view.isDistant() ? DISTANT_STRAGGLER_MS : STRAGGLER_MS

@@ -4,13 +4,13 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { sleep, type Task } from '../../base/task.ts'
+import { fieldOf } from '../../refs/rules/metadata.ts'
 import { compareRefs, majorityOf } from '../../refs/rules/record.ts'
 import { isSwapConflict } from '../compare-and-swap.ts'
-import { DEDUP_KEY } from '../dedup.ts'
 import type { BucketRecord } from '../ports.ts'
 import { checkpointIfDue } from './checkpoints.ts'
 import { lastIndex, type NamedLog } from './ports.ts'
-import { markOf } from './reader.ts'
+import { headerOf } from './reader.ts'
 import type { Replica } from './replicas.ts'
 import { close, inBackground, type LogState, leaderOf, stopLeading } from './state.ts'
 
@@ -70,7 +70,7 @@ function obsoleteLogs<Ref extends BucketRecord, Changes>(state: State<Ref, Chang
   const healthy: Replica<Changes>[] = []
   for (const log of named) {
     const { name, electorate } = log.record
-    const { id } = log.mark
+    const { id } = log.header
     const replica = unnamed.get(id)
     unnamed.delete(id)
     if (electorate.filter(view.isOnline).length < majorityOf(electorate)) continue
@@ -91,15 +91,15 @@ function obsoleteLogs<Ref extends BucketRecord, Changes>(state: State<Ref, Chang
 /** Undefined if this node has no reason to close the log. */
 function closingDelayMs<Ref extends BucketRecord, Changes>(
   state: State<Ref, Changes>,
-  { record: { name, epoch, electorate }, mark }: NamedLog,
+  { record: { name, epoch, electorate }, header }: NamedLog,
   abandonedMs: number
 ): number | undefined {
   const { view, runtime } = state.ports
-  const { id, members } = mark
-  const isOutdated = epoch !== mark.epoch || members.some((peer) => !electorate.includes(peer))
+  const { id, members } = header
+  const isOutdated = epoch !== header.epoch || members.some((peer) => !electorate.includes(peer))
   const leader = leaderOf(state, { name, id })
   if (leader !== undefined) {
-    if (isOutdated || mark.quorum !== majorityOf(electorate)) return 0
+    if (isOutdated || header.quorum !== majorityOf(electorate)) return 0
     return electorate.some((peer) => view.mayJoin(peer) && !leader.active.has(peer)) ? REOPEN_MS : undefined
   }
   const replica = state.replicas.all.get(id)
@@ -112,7 +112,8 @@ function closingDelayMs<Ref extends BucketRecord, Changes>(
   if (isOutdated || !view.isOnline(members[0] as PeerId)) return staggerMs
   if (replica === undefined) return undefined
   if (replica.isSealed || members[0] === view.self) return abandonedMs + staggerMs
-  const lacksCheckpoint = lastIndex(replica) > mark.folded && runtime.nowMs() >= replica.usedMs + abandonedMs
+  const lacksCheckpoint =
+    lastIndex(replica) > header.folded && runtime.nowMs() >= replica.usedMs + abandonedMs
   return lacksCheckpoint ? staggerMs : undefined
 }
 
@@ -138,7 +139,7 @@ export function* endLog<Ref extends BucketRecord, Changes>(
     if (isSwapConflict(error)) return // the next tick finds the other member's fence
     throw error
   }
-  if (compareRefs(ref, replica.namedBy) < 0 || markOf(ref)?.id === id) return
+  if (compareRefs(ref, replica.namedBy) < 0 || headerOf(ref)?.id === id) return
   stopLeading(state, name, id)
-  yield* replicas.discard(replica, ref.metadata[DEDUP_KEY] === replica.entries.at(-1)?.dedup)
+  yield* replicas.discard(replica, fieldOf(ref.metadata, 'dedup') === replica.entries.at(-1)?.dedup)
 }

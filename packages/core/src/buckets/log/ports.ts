@@ -1,7 +1,7 @@
 /** Messages and ports of the bucket log. `Changes` are the key changes of one commit. */
 import type { PeerId } from '../../base/block.ts'
 import type { Runtime, Task } from '../../base/task.ts'
-import type { LogMark } from '../../refs/rules/log-mark.ts'
+import type { LogHeader } from '../../refs/rules/fields.ts'
 import type { RefRecord } from '../../refs/rules/record.ts'
 import type { Eligibility } from '../../refs/voter-state.ts'
 import type { RefVersion } from '../dedup.ts'
@@ -103,7 +103,7 @@ export interface LogTraits<Changes> {
 /** A log, with the latest record that this node stores. */
 export interface NamedLog {
   readonly record: Pick<RefRecord, 'name' | 'epoch' | 'electorate'>
-  readonly mark: LogMark
+  readonly header: LogHeader
 }
 
 /** This node's state in the ref protocol. */

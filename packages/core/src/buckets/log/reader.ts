@@ -5,7 +5,8 @@
 import type { PeerId } from '../../base/block.ts'
 import { createLru } from '../../base/lru.ts'
 import { startTask, suspend, type Task } from '../../base/task.ts'
-import { type LogMark, logMarkOf } from '../../refs/rules/log-mark.ts'
+import type { LogHeader } from '../../refs/rules/fields.ts'
+import { fieldOf } from '../../refs/rules/metadata.ts'
 import type { BucketRecord } from '../ports.ts'
 import { confirm } from './calls.ts'
 import { type LoggedBucket, type LogTail, lastIndex } from './ports.ts'
@@ -18,8 +19,8 @@ const REPLY_BYTES = 64 * 1024
 /** Logs whose entries are cached, at up to a few MiB each. */
 const CACHED_MAX = 16
 
-export const markOf = (record: BucketRecord | undefined): LogMark | undefined =>
-  record?.root === undefined ? undefined : logMarkOf(record.metadata)
+export const headerOf = (record: BucketRecord | undefined): LogHeader | undefined =>
+  record?.root === undefined ? undefined : fieldOf(record.metadata, 'log')
 
 /** The function returns undefined for a name that has never existed. @throws TOO_FEW_REPLICAS */
 export function createLogReader<Ref extends BucketRecord, Changes>(
@@ -29,12 +30,14 @@ export function createLogReader<Ref extends BucketRecord, Changes>(
   const { runtime, view, register } = ports
   const cached = createLru<string, LogTail<Changes>>({ max: CACHED_MAX })
 
-  /** The committed entries after the mark's, or after a later checkpoint. Undefined if the leader refuses. */
+  /**
+   * The committed entries after the header's, or after a later checkpoint. Undefined if the leader refuses.
+   */
   function* committedTail(
     name: string,
-    { id, members, ...mark }: LogMark
+    { id, members, ...header }: LogHeader
   ): Task<LogTail<Changes> | undefined> {
-    let tail: LogTail<Changes> = { folded: mark.folded, entries: [] }
+    let tail: LogTail<Changes> = { folded: header.folded, entries: [] }
     for (const known of [replicas.all.get(id), cached.get(id)])
       if (known !== undefined && lastIndex(known) > lastIndex(tail)) tail = known
     let [folded, entries] = [tail.folded, [...tail.entries]]
@@ -51,7 +54,7 @@ export function createLogReader<Ref extends BucketRecord, Changes>(
     return { folded, entries }
   }
 
-  function confirmedTail(name: string, mark: LogMark): Task<LogTail<Changes> | undefined> {
+  function confirmedTail(name: string, header: LogHeader): Task<LogTail<Changes> | undefined> {
     return suspend((resolve) => {
       let tail: LogTail<Changes> | undefined
       let waiting = 2
@@ -68,23 +71,23 @@ export function createLogReader<Ref extends BucketRecord, Changes>(
         onPart(found !== undefined)
       }
       const cancel = runtime.after(LEADER_MS + view.slackMs(REPLY_BYTES), fail)
-      startTask(committedTail(name, mark), onTail, fail)
-      startTask(confirm(ports, name, mark), onPart, fail)
+      startTask(committedTail(name, header), onTail, fail)
+      startTask(confirm(ports, name, header), onPart, fail)
     })
   }
 
   /** Undefined unless the record names a log that is open and working. */
   function* readOpen(name: string, record: Ref | undefined): Task<LoggedBucket<Ref, Changes> | undefined> {
-    const mark = markOf(record)
-    if (mark === undefined || mark.epoch !== record?.epoch || !view.isOnline(mark.members[0] as PeerId))
+    const header = headerOf(record)
+    if (header === undefined || header.epoch !== record?.epoch || !view.isOnline(header.members[0] as PeerId))
       return undefined
-    const tail = yield* confirmedTail(name, mark)
+    const tail = yield* confirmedTail(name, header)
     if (tail === undefined) return undefined
-    const { id } = mark
-    const reachesTail = (one: LogMark | undefined) => one?.id === id && one.folded >= tail.folded
-    const known = reachesTail(mark) ? record : ports.known(name)
-    const base = reachesTail(markOf(known)) ? known : yield* register.read(name)
-    const current = markOf(base)
+    const { id } = header
+    const reachesTail = (one: LogHeader | undefined) => one?.id === id && one.folded >= tail.folded
+    const known = reachesTail(header) ? record : ports.known(name)
+    const base = reachesTail(headerOf(known)) ? known : yield* register.read(name)
+    const current = headerOf(base)
     // The log has ended during this read, so its successor's root was current at some time of it.
     if (base === undefined || current?.id !== id) return base
     if (!reachesTail(current)) return undefined // a forced recovery has lost the checkpoint
@@ -97,9 +100,9 @@ export function createLogReader<Ref extends BucketRecord, Changes>(
     const first = yield* readOpen(name, known)
     if (first !== undefined) return first
     const record = yield* register.read(name)
-    const id = markOf(record)?.id
+    const id = headerOf(record)?.id
     if (id === undefined) return record
-    const second = id === markOf(known)?.id ? undefined : yield* readOpen(name, record)
+    const second = id === headerOf(known)?.id ? undefined : yield* readOpen(name, record)
     return second ?? (yield* close(state, name, id))
   }
 }

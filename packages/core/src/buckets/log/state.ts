@@ -36,8 +36,8 @@ export function leaderOf<Ref extends BucketRecord, Changes>(
   { name, id }: { name: string; id?: string }
 ): Leader<Ref, Changes> | undefined {
   const leader = leaders.get(name)
-  if (leader === undefined || leader.mark.id !== (id ?? leader.mark.id)) return undefined
-  return replicas.all.get(leader.mark.id)?.isSealed === false ? leader : undefined
+  if (leader === undefined || leader.header.id !== (id ?? leader.header.id)) return undefined
+  return replicas.all.get(leader.header.id)?.isSealed === false ? leader : undefined
 }
 
 /** Entries in flight may still commit. Returns false if this node does not lead that log. */
@@ -47,7 +47,7 @@ export function stopLeading<Ref extends BucketRecord, Changes>(
   id?: string
 ): boolean {
   const leader = leaders.get(name)
-  if (leader === undefined || leader.mark.id !== (id ?? leader.mark.id)) return false
+  if (leader === undefined || leader.header.id !== (id ?? leader.header.id)) return false
   leaders.delete(name)
   leader.isDeposed = true
   leader.changed.notify()

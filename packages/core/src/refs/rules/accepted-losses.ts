@@ -5,19 +5,9 @@
  * number. If one of the ten was deleted meanwhile, the filter still shows the new one 24 times in 25.
  */
 import type { BlockKey } from '../../base/block.ts'
-import { DAMAGE_ACCEPTED, DAMAGED_MARK, isDamageAccepted } from './claims.ts'
-import type { RefRecord } from './record.ts'
-
-/** Metadata key, beside `DAMAGED_MARK`. Its value is the number, a space, and the filter in hexadecimal. */
-export const ACCEPTED_MARK = 'damaged.accepted'
-
-const VALUE = /^(\d+) ([0-9a-f]{1,64})$/
-
-export interface LostBlocks {
-  readonly count: number
-  /** 256 bits. A block sets the one that the last byte of its key selects. */
-  readonly filter: bigint
-}
+import { isDamageAccepted } from './claims.ts'
+import type { FieldChanges, LostBlocks } from './fields.ts'
+import { fieldOf, type Metadata } from './metadata.ts'
 
 export const NO_LOST_BLOCKS: LostBlocks = { count: 0, filter: 0n }
 
@@ -28,20 +18,14 @@ export function withLostBlock({ count, filter }: LostBlocks, key: BlockKey): Los
   return { count: count + 1, filter: filter | bitOf(key) }
 }
 
-export function acceptedMarkOf({ count, filter }: LostBlocks): string {
-  return `${count} ${filter.toString(16)}`
+/** The fields of a name in which the loss of these blocks is accepted. */
+export function acceptanceFields(lost: LostBlocks): FieldChanges {
+  return { damage: 'accepted', acceptedLosses: lost }
 }
 
-/** The metadata of a name in which the loss of these blocks is accepted. */
-export function acceptanceMarks(lost: LostBlocks): Record<string, string> {
-  return { [DAMAGED_MARK]: DAMAGE_ACCEPTED, [ACCEPTED_MARK]: acceptedMarkOf(lost) }
-}
-
-/** Whether the user has accepted the loss of these blocks. Without the mark, an acceptance covers any. */
-export function areLossesAccepted(record: Pick<RefRecord, 'metadata'>, lost: LostBlocks): boolean {
+/** Whether the user has accepted the loss of these blocks. An acceptance that names none covers any. */
+export function areLossesAccepted(record: { metadata: Metadata }, lost: LostBlocks): boolean {
   if (!isDamageAccepted(record)) return false
-  const mark = record.metadata.find(({ key }) => key === ACCEPTED_MARK)?.value ?? ''
-  const [, count, filter] = VALUE.exec(mark) ?? []
-  if (filter === undefined) return true
-  return lost.count <= Number(count) && (lost.filter & ~BigInt(`0x${filter}`)) === 0n
+  const accepted = fieldOf(record.metadata, 'acceptedLosses')
+  return accepted === undefined || (lost.count <= accepted.count && (lost.filter & ~accepted.filter) === 0n)
 }

@@ -8,26 +8,22 @@ import type { BlockKey, PeerId } from '../../base/block.ts'
 import { equalBytes } from '../../base/bytes.ts'
 import { claimGroupOf } from './claim-groups.ts'
 import { collectionHorizon, isAboveHorizon } from './horizon.ts'
+import { fieldOf, hasField, type Metadata } from './metadata.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
 import { soleVoterOf } from './promotion.ts'
-import { hasPinMark, type RefRecord } from './record.ts'
+import type { RefRecord } from './record.ts'
 import { claimSequence, hasReusableClaims, keptRoots, toClaim, toEnd } from './retention.ts'
 import { isClaimGroupName } from './system-names.ts'
 
 /** Logged roots of a name that are read at a time: some minutes of a busy bucket's commits. */
 export const LOGGED_ROOTS_MAX = 65_536
 
-/** Metadata key of a name that was found to have lost blocks. */
-export const DAMAGED_MARK = 'damaged'
-/** The value of that key once the user has accepted the loss. */
-export const DAMAGE_ACCEPTED = 'accepted'
-
-export function isDamaged({ metadata }: Pick<RefRecord, 'metadata'>): boolean {
-  return metadata.some(({ key }) => key === DAMAGED_MARK)
+export function isDamaged({ metadata }: { metadata: Metadata }): boolean {
+  return hasField(metadata, 'damage')
 }
 
-export function isDamageAccepted({ metadata }: Pick<RefRecord, 'metadata'>): boolean {
-  return metadata.some(({ key, value }) => key === DAMAGED_MARK && value === DAMAGE_ACCEPTED)
+export function isDamageAccepted({ metadata }: { metadata: Metadata }): boolean {
+  return fieldOf(metadata, 'damage') === 'accepted'
 }
 
 /** The signer of names' claims on one node. */
@@ -92,8 +88,7 @@ export function digestRoots(
   { parseCid }: Pick<NameClaimer, 'parseCid'>,
   expired = false
 ): { retained: Uint8Array[]; released: Uint8Array[] } {
-  const value = metadata.find(({ key }) => key === 'digests')?.value ?? ''
-  const all = value.split(' ').flatMap((text) => parseCid(text) ?? [])
+  const all = (fieldOf(metadata, 'digests') ?? []).flatMap((text) => parseCid(text) ?? [])
   const count = root === undefined || expired ? 0 : keep + 1
   return { retained: all.slice(0, count), released: all.slice(count) }
 }
@@ -191,7 +186,7 @@ function incompleteTrees(claimer: NameClaimer, record: RefRecord, last: RefRecor
   const isRecovery = record.epoch > 0 && record.sequence === record.since
   if (isRecovery) return record.history.slice(0, 1).flatMap(({ root }) => root ?? [])
   // A renewal of leases has no predecessor, and the pin of a fork may begin with lost blocks.
-  const isNewPin = last?.root === undefined && hasPinMark(record.metadata)
+  const isNewPin = last?.root === undefined && hasField(record.metadata, 'pin')
   const before = last === undefined || isNewPin ? record : last
   return [before, record].some(isDamaged) ? retainedTrees(before, claimer) : []
 }

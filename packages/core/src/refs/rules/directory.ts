@@ -5,17 +5,15 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { type RefEntry, recordsOf } from './entry.ts'
+import { hasField } from './metadata.ts'
 import { soleVoterOf } from './promotion.ts'
-import { hasPinMark, majorityOf, type RefRecord } from './record.ts'
-
-/** Metadata key of a first record or recovery: names may still exist that the registrars do not know. */
-export const OPENING = 'opening'
+import { majorityOf, type RefRecord } from './record.ts'
 
 type Group = readonly PeerId[]
 
 /** Whether the directory lists this ref. Pins and promoted mirrors are created without any quorum. */
 export function isListed(record: Pick<RefRecord, 'metadata'>): boolean {
-  return !hasPinMark(record.metadata) && soleVoterOf(record) === undefined
+  return !hasField(record.metadata, 'pin') && soleVoterOf(record) === undefined
 }
 
 export function isListedEntry(entry: RefEntry): boolean {
@@ -24,7 +22,7 @@ export function isListedEntry(entry: RefEntry): boolean {
 }
 
 export function isOpening({ metadata }: RefRecord): boolean {
-  return metadata.some(({ key }) => key === OPENING)
+  return hasField(metadata, 'isOpening')
 }
 
 export function isSameGroup(a: Group, b: Group): boolean {

@@ -5,11 +5,11 @@
 import type { PeerId } from '../../base/block.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
 import { isContested } from './finality.ts'
+import { hasField } from './metadata.ts'
 import { metadataAfter, soleVoterOf } from './promotion.ts'
 import {
   compareRefs,
   HISTORY_MAX,
-  hasPinMark,
   majorityOf,
   PREDECESSORS_MAX,
   type RefBody,
@@ -103,7 +103,7 @@ export function draftRef(entry: RefEntry, want: RefWant, context: DraftContext):
 function headsToResolve(entry: RefEntry): KnownRef[] {
   const heads = headsOf(entry)
   const latest = heads.at(-1)?.record
-  if (latest === undefined || !hasPinMark(latest.metadata)) return heads
+  if (latest === undefined || !hasField(latest.metadata, 'pin')) return heads
   return heads.filter(({ record }) => record.epoch === latest.epoch)
 }
 
@@ -199,7 +199,7 @@ function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): D
   const epoch = known.reduce((max, { record }) => Math.max(max, record.epoch), 0) + 1
   const sequence = before.sequence + 1
   // All records of a pin have one root, so its recoveries need not be told apart.
-  const id = hasPinMark(before.metadata) ? undefined : want.recoveryId
+  const id = hasField(before.metadata, 'pin') ? undefined : want.recoveryId
   const metadata =
     id === undefined ? before.metadata : withRecovery(before.metadata, { epoch, since: sequence, id })
   const body = bodyOf(want, context, { before: { ...before, metadata }, predecessors: [before], sequence })

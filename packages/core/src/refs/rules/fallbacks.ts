@@ -15,9 +15,9 @@ import {
   onlyCounted,
   sleepingStoringMembers
 } from '../../placement/holders.ts'
-import { BACKUP_REPORT } from './backup-report.ts'
 import type { LoggedRoot, NameClaimer } from './claims.ts'
-import { hasPinMark, type RefRecord } from './record.ts'
+import { fieldOf, hasField } from './metadata.ts'
+import type { RefRecord } from './record.ts'
 import { claimSequence } from './retention.ts'
 import { internalRefKind } from './system-names.ts'
 
@@ -78,9 +78,9 @@ export function mayHaveFallbacks(
   const kind = internalRefKind(name)
   if (root === undefined || (kind !== undefined && kind !== 'trash')) return false
   // Any update copies the report of a backup, but only a backup sets the root that it names.
-  const [, reportedRoot = ''] = metadata.find(({ key }) => key === BACKUP_REPORT)?.value.split(' ') ?? []
+  const reportedRoot = fieldOf(metadata, 'backupReport')?.root ?? ''
   const isBackup = equalBytes(root, parseCid(reportedRoot) ?? new Uint8Array())
-  return !isBackup && !hasPinMark(metadata)
+  return !isBackup && !hasField(metadata, 'pin')
 }
 
 export function availabilityOf(holders: Holders, replicas: number, storingNodes: number): Availability {

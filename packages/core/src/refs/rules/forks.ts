@@ -3,17 +3,14 @@
  * in its metadata as resolved. Every record after that one inherits the list.
  */
 import { CairnError } from '../../base/errors.ts'
-import { hasPinMark, type RefMetadata, type RefRecord } from './record.ts'
+import type { ResolvedFork } from './fields.ts'
+import { fieldOf, hasField, haveSameFields, type Metadata, withFields } from './metadata.ts'
+import type { RefRecord } from './record.ts'
 import { branchOf } from './recoveries.ts'
 import { internalRefKind } from './system-names.ts'
 
-/**
- * Metadata key: the resolved forks, the latest first, separated by spaces. Each has a prefix of its hash, and
- * may have its position as `BRANCH:SEQUENCE`, with the sequence in base 36.
- */
-export const RESOLVED_FORKS = 'resolved-forks'
+/** The part of a fork's hash by which a record lists it. */
 const PREFIX_CHARS = 16
-const SEQUENCE_RADIX = 36
 /** As many prefixes and positions as fit a metadata value. */
 const RESOLVED_MAX = 30
 
@@ -22,29 +19,25 @@ interface ForkView {
   readonly hash: string
   readonly epoch?: number
   readonly sequence?: number
-  readonly metadata?: RefMetadata | Readonly<Record<string, string>>
+  readonly metadata?: Metadata
 }
 
-const isPosition = (entry: string): boolean => entry.includes(':')
-
-function resolvedIn({ metadata }: Pick<RefRecord, 'metadata'>): string[] {
-  return metadata.find(({ key }) => key === RESOLVED_FORKS)?.value.split(' ') ?? []
+function resolvedIn({ metadata }: { metadata: Metadata }): readonly ResolvedFork[] {
+  return fieldOf(metadata, 'resolvedForks') ?? []
 }
 
-export function isResolvedFork({ metadata }: Pick<RefRecord, 'metadata'>, fork: { hash: string }): boolean {
-  const resolved = metadata.find(({ key }) => key === RESOLVED_FORKS)?.value
-  return resolved?.includes(fork.hash.slice(0, PREFIX_CHARS)) === true
+export function isResolvedFork(record: Pick<RefRecord, 'metadata'>, fork: { hash: string }): boolean {
+  const prefix = fork.hash.slice(0, PREFIX_CHARS)
+  return resolvedIn(record).some((one) => one.type === 'record' && one.hashPrefix.startsWith(prefix))
 }
 
 /** Whether a resolved fork descends from the record, which a node that was off may still have. */
 export function precedesResolvedFork(best: RefRecord, record: RefRecord): boolean {
   // Separate creations of a ref share the first branch. They fork pins, and names without a recovery.
-  if (best.epoch === 0 || hasPinMark(best.metadata)) return false
-  const positions = resolvedIn(best).filter(isPosition)
-  return positions.some((position) => {
-    const [branch, sequence = ''] = position.split(':')
-    return branch === branchOf(record) && record.sequence < Number.parseInt(sequence, SEQUENCE_RADIX)
-  })
+  if (best.epoch === 0 || hasField(best.metadata, 'pin')) return false
+  return resolvedIn(best).some(
+    (one) => one.type === 'position' && one.branch === branchOf(record) && record.sequence < one.sequence
+  )
 }
 
 /**
@@ -52,11 +45,12 @@ export function precedesResolvedFork(best: RefRecord, record: RefRecord): boolea
  * apart choose the same ref for the first pin of a root. Only a removal frees that ref for another title.
  */
 export function isOtherPin(record: RefRecord, best: RefRecord): boolean {
-  if (record.root === undefined || !hasPinMark(record.metadata) || !hasPinMark(best.metadata)) return false
-  const titleOf = ({ metadata }: RefRecord) => metadata.find(({ key }) => key === 'title')?.value
+  if (record.root === undefined || !hasField(record.metadata, 'pin') || !hasField(best.metadata, 'pin'))
+    return false
   const since = best.history.filter(({ sequence }) => sequence >= record.sequence)
   const isComplete = since.some(({ sequence }) => sequence === record.sequence)
-  return titleOf(record) !== titleOf(best) && isComplete && since.every(({ root }) => root !== undefined)
+  const isRetitled = !haveSameFields(record.metadata, best.metadata, 'title')
+  return isRetitled && isComplete && since.every(({ root }) => root !== undefined)
 }
 
 /** Whether the side of this fork has itself replaced it, by another of these records. */
@@ -72,7 +66,7 @@ export function resolvesOtherForks(
   next: Pick<RefRecord, 'metadata'>,
   known: readonly { hash: string }[] = []
 ): boolean {
-  const hashes = resolvedIn(next).filter((entry) => !isPosition(entry))
+  const hashes = resolvedIn(next).flatMap((one) => (one.type === 'record' ? one.hashPrefix : []))
   return hashes.some(
     (hash) => !isResolvedFork(before, { hash }) && !known.some((fork) => fork.hash.startsWith(hash))
   )
@@ -83,22 +77,18 @@ export function resolvingForks(
   metadata: Readonly<Record<string, string>>,
   forks: readonly ForkView[]
 ): Record<string, string> {
-  const earlier = metadata[RESOLVED_FORKS]?.split(' ') ?? []
   const all = [
-    ...forks.map(({ hash }) => hash.slice(0, PREFIX_CHARS)),
+    ...forks.map(({ hash }) => ({ type: 'record', hashPrefix: hash.slice(0, PREFIX_CHARS) }) as const),
     ...forks.flatMap(positionOf),
-    ...earlier
+    ...resolvedIn({ metadata })
   ]
-  return { ...metadata, [RESOLVED_FORKS]: all.slice(0, RESOLVED_MAX).join(' ') }
+  return withFields(metadata, { resolvedForks: all.slice(0, RESOLVED_MAX) })
 }
 
-function positionOf({ epoch, sequence, metadata = {} }: ForkView): string[] {
+function positionOf({ epoch, sequence, metadata = {} }: ForkView): ResolvedFork[] {
   if (epoch === undefined || sequence === undefined) return []
-  const entries = Array.isArray(metadata)
-    ? metadata
-    : Object.entries(metadata).map(([key, value]) => ({ key, value }))
-  const branch = branchOf({ epoch, metadata: entries })
-  return branch === undefined ? [] : [`${branch}:${sequence.toString(SEQUENCE_RADIX)}`]
+  const branch = branchOf({ epoch, metadata })
+  return branch === undefined ? [] : [{ type: 'position', branch, sequence }]
 }
 
 /** Only a merge may resolve the fork of an internal ref. @throws CairnError BAD_REQUEST */

@@ -3,32 +3,28 @@
  * decreases, so a claim above the horizon of the latest record has no tombstone, and the next record may rely
  * on it. An upload can therefore claim directly for a name, before its commit's sequence is known.
  *
- * The horizon is the record's own sequence, unless a mark sets it lower. The mark names the predecessor, so
- * it is void in any record that merely copies it. Clocks only decide how far the horizon trails.
+ * The horizon is the record's own sequence, unless a window sets it lower. The window names the predecessor,
+ * so it is void in any record that merely copies it. Clocks only decide how far the horizon trails.
  */
 import type { DataConfig } from '../../base/config.ts'
-import { logMarkOf } from './log-mark.ts'
-import { METADATA_MAX, type RefMetadata, type RefRecord } from './record.ts'
+import type { HorizonWindow } from './fields.ts'
+import { fieldOf, type Metadata, type MetadataByKey, withFields, withoutFields } from './metadata.ts'
+import { METADATA_MAX, type RefRecord } from './record.ts'
 import { claimSequence } from './retention.ts'
 
-/** Metadata key. Its value is `PREDECESSOR HORIZON NEXT SINCE USED`. */
-const HORIZON_MARK = 'bucket.horizon'
-const MARK = /^([0-9a-f]{16}) (\d+) (\d+) (\d+) ([01])$/
 const HASH_CHARS = 16
 /** Metadata keys that a commit may add after this one. */
-const LATER_MARKS = 2
+const LATER_KEYS = 2
 /** Uploads that take less than this are never overtaken by the horizon, ms. It delays collection. */
 const WINDOW_MS_MAX = 30_000
 /** The window is shorter where data is meant to be freed sooner. */
 const WINDOWS_PER_GRACE = 20
 
-type Metadata = Readonly<Record<string, string>>
-
 /** A record, or the API's view of one. */
 export interface HorizonRecord
   extends Pick<RefRecord, 'epoch' | 'sequence' | 'hash' | 'predecessors' | 'lifetimeMs'> {
   readonly root?: unknown
-  readonly metadata: RefMetadata | Metadata
+  readonly metadata: Metadata
 }
 
 export interface HorizonClock {
@@ -37,21 +33,12 @@ export interface HorizonClock {
   readonly windowMs: number
 }
 
-interface Mark {
-  readonly horizon: number
-  /** The record that opened the current window. It becomes the horizon when the window is over. */
-  readonly next: number
-  readonly sinceMs: number
-  /** Whether a direct upload was committed in this window. If none is, the mark ends with it. */
-  readonly isUsed: boolean
-}
-
 export function horizonWindowMs({ collectGraceMs }: Pick<DataConfig, 'collectGraceMs'>): number {
   return Math.min(WINDOW_MS_MAX, collectGraceMs / WINDOWS_PER_GRACE)
 }
 
 export function collectionHorizon(record: HorizonRecord): number {
-  return logMarkOf(record.metadata)?.horizon ?? markOf(record)?.horizon ?? claimSequence(record)
+  return fieldOf(record.metadata, 'log')?.horizon ?? windowOf(record)?.horizon ?? claimSequence(record)
 }
 
 /**
@@ -84,59 +71,58 @@ export function isAboveHorizon(record: HorizonRecord, sequence: number): boolean
 /** The metadata of the commit after `from`. @param hasUploads it adds files that were claimed directly */
 export function withTrailingHorizon(
   from: HorizonRecord,
-  metadata: Metadata,
+  metadata: MetadataByKey,
   { hasUploads, ...clock }: HorizonClock & { hasUploads: boolean }
-): Metadata {
-  const [before, mark] = [markOf(from), nextMark(from, clock, hasUploads)]
-  const isNeeded = mark.isUsed || before?.isUsed === true || before?.next === mark.next
-  return withMark(from, metadata, isNeeded ? mark : undefined)
+): MetadataByKey {
+  const [before, after] = [windowOf(from), nextWindow(from, clock, hasUploads)]
+  const isNeeded = after.isUsed || before?.isUsed === true || before?.next === after.next
+  return withWindow(from, metadata, isNeeded ? after : undefined)
 }
 
 /** The metadata of an empty commit after `from`, whose horizon is at least `sequence`. */
 export function withRaisedHorizon(
   from: HorizonRecord,
-  metadata: Metadata,
+  metadata: MetadataByKey,
   { sequence, ...clock }: HorizonClock & { sequence: number }
-): Metadata {
-  if (markOf(from) === undefined) return withMark(from, metadata, undefined) // its own sequence is enough
-  const mark = nextMark(from, clock, false)
-  const horizon = Math.max(mark.horizon, sequence)
-  return withMark(from, metadata, { ...mark, horizon, next: Math.max(mark.next, horizon) })
+): MetadataByKey {
+  if (windowOf(from) === undefined) return withWindow(from, metadata, undefined) // its own sequence is enough
+  const current = nextWindow(from, clock, false)
+  const horizon = Math.max(current.horizon, sequence)
+  return withWindow(from, metadata, { ...current, horizon, next: Math.max(current.next, horizon) })
 }
 
-function nextMark(from: HorizonRecord, clock: HorizonClock, hasUploads: boolean): Mark {
-  const mark = isHorizonIdle(from, clock) ? undefined : markOf(from)
-  if (mark !== undefined && Math.abs(clock.nowMs - mark.sinceMs) < clock.windowMs)
-    return { ...mark, isUsed: mark.isUsed || hasUploads }
+function nextWindow(from: HorizonRecord, clock: HorizonClock, hasUploads: boolean): HorizonWindow {
+  const current = isHorizonIdle(from, clock) ? undefined : windowOf(from)
+  if (current !== undefined && Math.abs(clock.nowMs - current.sinceMs) < clock.windowMs)
+    return { ...current, isUsed: current.isUsed || hasUploads }
   const latest = claimSequence(from)
-  return { horizon: mark?.next ?? latest, next: latest + 1, sinceMs: clock.nowMs, isUsed: hasUploads }
+  return { horizon: current?.next ?? latest, next: latest + 1, sinceMs: clock.nowMs, isUsed: hasUploads }
 }
 
 /** Whether no commit has advanced the horizon for a whole window. Then only an empty commit will. */
 export function isHorizonIdle(record: HorizonRecord, { nowMs, windowMs }: HorizonClock): boolean {
-  if (logMarkOf(record.metadata) !== undefined) return false
-  const mark = markOf(record)
-  return mark === undefined || Math.abs(nowMs - mark.sinceMs) >= 2 * windowMs
+  if (fieldOf(record.metadata, 'log') !== undefined) return false
+  const current = windowOf(record)
+  return current === undefined || Math.abs(nowMs - current.sinceMs) >= 2 * windowMs
 }
 
-function markOf({ metadata, predecessors, root, lifetimeMs }: HorizonRecord): Mark | undefined {
-  const value = Array.isArray(metadata)
-    ? metadata.find(({ key }) => key === HORIZON_MARK)?.value
-    : (metadata as Metadata)[HORIZON_MARK]
-  const [, predecessor, horizon, next, sinceMs, isUsed] = MARK.exec(value ?? '') ?? []
-  if (predecessor === undefined || root === undefined || lifetimeMs > 0) return undefined
-  if (predecessors.length !== 1 || !predecessors[0]?.startsWith(predecessor)) return undefined
-  return { horizon: Number(horizon), next: Number(next), sinceMs: Number(sinceMs), isUsed: isUsed === '1' }
+function windowOf({ metadata, predecessors, root, lifetimeMs }: HorizonRecord): HorizonWindow | undefined {
+  const field = fieldOf(metadata, 'horizon')
+  if (field === undefined || root === undefined || lifetimeMs > 0) return undefined
+  return predecessors.length === 1 && predecessors[0]?.startsWith(field.predecessor) ? field : undefined
 }
 
-/** For a record that names a bucket log, whose mark has the horizon. */
-export function withoutHorizon({ [HORIZON_MARK]: _, ...others }: Metadata): Metadata {
-  return others
+/** For a record that names a bucket log, whose header has the horizon. */
+export function withoutHorizon(metadata: MetadataByKey): MetadataByKey {
+  return withoutFields(metadata, 'horizon')
 }
 
-function withMark({ hash }: HorizonRecord, metadata: Metadata, mark: Mark | undefined): Metadata {
+function withWindow(
+  { hash }: HorizonRecord,
+  metadata: MetadataByKey,
+  next: HorizonWindow | undefined
+): MetadataByKey {
   const others = withoutHorizon(metadata)
-  if (mark === undefined || Object.keys(others).length + LATER_MARKS >= METADATA_MAX) return others
-  const fields = [hash.slice(0, HASH_CHARS), mark.horizon, mark.next, Math.round(mark.sinceMs), +mark.isUsed]
-  return { ...others, [HORIZON_MARK]: fields.join(' ') }
+  if (next === undefined || Object.keys(others).length + LATER_KEYS >= METADATA_MAX) return others
+  return withFields(others, { horizon: { ...next, predecessor: hash.slice(0, HASH_CHARS) } })
 }

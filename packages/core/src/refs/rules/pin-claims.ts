@@ -4,6 +4,16 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { claimGroupId, claimGroupOf } from './claim-groups.ts'
+import {
+  encodeFields,
+  fieldOf,
+  hasField,
+  includesFields,
+  type Metadata,
+  type MetadataByKey,
+  onlyFields,
+  withFields
+} from './metadata.ts'
 import type { RefRecord } from './record.ts'
 
 /** The sequences of an upload's claims. */
@@ -12,12 +22,15 @@ export const UPLOAD_TOMBSTONE_SEQUENCE = 2
 /** Maximum upload ids per metadata value. Each id has 64 characters. */
 const UPLOADS_MAX = 7
 
-/**
- * Pin metadata keys: the uploads whose claims protect the pin, the uploads whose claims did earlier, and a
- * flag that the pin also has claims of its own.
- */
-const [UPLOADS_KEY, PAST_UPLOADS_KEY, OWN_CLAIMS_KEY] = ['uploads', 'past', 'holds'] as const
-export const PIN_CLAIM_KEYS: readonly string[] = [UPLOADS_KEY, PAST_UPLOADS_KEY, OWN_CLAIMS_KEY]
+export const PIN_CLAIM_FIELDS = ['uploads', 'pastUploads', 'hasOwnClaims'] as const
+
+function claimsOf(metadata: Metadata | undefined) {
+  return {
+    uploads: fieldOf(metadata, 'uploads') ?? [],
+    past: fieldOf(metadata, 'pastUploads') ?? [],
+    hasOwnClaims: fieldOf(metadata, 'hasOwnClaims') === true
+  }
+}
 
 /**
  * The current and former uploads whose claims a ref has adopted. Only a ref owned by the key that signs refs'
@@ -26,15 +39,9 @@ export const PIN_CLAIM_KEYS: readonly string[] = [UPLOADS_KEY, PAST_UPLOADS_KEY,
 export function adoptedUploads(
   { owner, metadata }: Pick<RefRecord, 'owner' | 'metadata'>,
   claimer: PeerId
-): { uploads: string[]; past: string[]; hasOwnClaims: boolean } {
-  const field = (name: string) => metadata.find(({ key }) => key === name)?.value
-  const uploads = owner === claimer ? idsIn(field(UPLOADS_KEY)) : []
-  const past = owner === claimer ? idsIn(field(PAST_UPLOADS_KEY)) : []
-  return { uploads, past, hasOwnClaims: uploads.length === 0 || field(OWN_CLAIMS_KEY) === '1' }
-}
-
-function idsIn(text = ''): string[] {
-  return text.split(' ').filter((id) => /^[0-9a-f]{64}$/.test(id))
+): { uploads: readonly string[]; past: readonly string[]; hasOwnClaims: boolean } {
+  const { uploads, past, hasOwnClaims } = claimsOf(owner === claimer ? metadata : undefined)
+  return { uploads, past, hasOwnClaims: uploads.length === 0 || hasOwnClaims }
 }
 
 /** A pin's current state. Undefined if it never existed. `root` is undefined if it was removed. */
@@ -49,94 +56,82 @@ export type PinNow =
  */
 export function changeByPut(
   pin: PinNow,
-  put: { replicas: number; digests: string | undefined; mayBeStale?: boolean }
+  put: { replicas: number; digests: readonly string[] | undefined; mayBeStale?: boolean }
 ): 'same' | 'adopt' | 'anew' {
   if (pin?.root === undefined) return 'adopt'
   if (pin.replicas !== put.replicas || pin.lifetimeMs > 0) return 'anew'
-  if (pin.metadata.digests === put.digests && put.mayBeStale !== true) return 'same'
+  if (includesFields(pin.metadata, { digests: put.digests }) && put.mayBeStale !== true) return 'same'
   return mayAdopt(pin) ? 'adopt' : 'anew'
 }
 
 /** Metadata that leaves the pin's claims unchanged. */
 export function sameClaims(pin: PinNow): Record<string, string> {
-  const entries = Object.entries(pin?.metadata ?? {})
-  return Object.fromEntries(entries.filter(([key]) => PIN_CLAIM_KEYS.includes(key)))
+  return onlyFields(pin?.metadata ?? {}, ...PIN_CLAIM_FIELDS)
 }
 
 /**
  * Whether a pin can adopt another upload's claims: it already relies on adopted claims, and another id fits.
  */
 function mayAdopt({ metadata }: NonNullable<PinNow>): boolean {
-  const uploads = idsIn(metadata[UPLOADS_KEY]).length
+  const uploads = claimsOf(metadata).uploads.length
   return uploads > 0 && uploads < UPLOADS_MAX
 }
 
-/**
- * Metadata that adds this upload's claims to the pin. If the pin was removed, its earlier uploads are marked
- * to end.
- */
+/** Metadata that makes a pin rely on these uploads, and ends the past ones. Its own claims stay. */
+function relyingOn(pin: PinNow, uploads: readonly string[], past: readonly string[]): Record<string, string> {
+  const before = claimsOf(pin?.metadata)
+  const hasOwnClaims = before.hasOwnClaims || (pin !== undefined && before.uploads.length === 0)
+  return encodeFields({
+    uploads: uploads.slice(0, UPLOADS_MAX),
+    pastUploads: pastField(past),
+    hasOwnClaims: hasOwnClaims || undefined
+  })
+}
+
+function pastField(ids: readonly string[]): string[] | undefined {
+  return ids.length === 0 ? undefined : ids.slice(0, UPLOADS_MAX)
+}
+
+/** Metadata that adds this upload's claims to the pin. If the pin was removed, its earlier uploads end. */
 export function claimsWith(pin: PinNow, upload: string): Record<string, string> {
-  const {
-    [UPLOADS_KEY]: uploads = '',
-    [PAST_UPLOADS_KEY]: past,
-    [OWN_CLAIMS_KEY]: hasOwnClaims
-  } = pin?.metadata ?? {}
-  const adopted = idsIn(uploads)
-  const isRemoved = pin?.root === undefined
-  const superseded = [...(isRemoved ? adopted : []), ...idsIn(past)].slice(0, UPLOADS_MAX)
-  return {
-    [UPLOADS_KEY]: [upload, ...(isRemoved ? [] : adopted)].slice(0, UPLOADS_MAX).join(' '),
-    ...(superseded.length === 0 ? {} : { [PAST_UPLOADS_KEY]: superseded.join(' ') }),
-    ...(hasOwnClaims === '1' || (pin !== undefined && uploads === '') ? { [OWN_CLAIMS_KEY]: '1' } : {})
-  }
+  const { uploads, past } = claimsOf(pin?.metadata)
+  if (pin?.root === undefined) return relyingOn(pin, [upload], [...uploads, ...past])
+  return relyingOn(pin, [upload, ...uploads], past)
 }
 
 /** Like `claimsAnew`, for a removed pin that takes the place of its fork. The fork's uploads end too. */
 export function claimsAfterFork(pin: PinNow, fork: NonNullable<PinNow>): Record<string, string> {
-  const ids = [fork, pin].flatMap((one) => idsIn(one?.metadata[UPLOADS_KEY]))
-  const metadata = { ...pin?.metadata, [UPLOADS_KEY]: [...new Set(ids)].join(' ') }
-  return claimsAnew({ ...fork, metadata })
+  const ids = [fork, pin].flatMap((one) => claimsOf(one?.metadata).uploads)
+  return claimsAnew({ ...fork, metadata: withFields(pin?.metadata ?? {}, { uploads: [...new Set(ids)] }) })
 }
 
-/** Metadata that gives the pin its own claims, and marks the adopted ones to end. */
+/** Metadata that gives the pin its own claims, and ends the adopted ones. */
 export function claimsAnew(pin: PinNow): Record<string, string> {
-  const { [UPLOADS_KEY]: uploads, [PAST_UPLOADS_KEY]: past } = pin?.metadata ?? {}
-  const superseded = [...idsIn(uploads), ...idsIn(past)].slice(0, UPLOADS_MAX).join(' ')
-  return { ...(superseded === '' ? {} : { [PAST_UPLOADS_KEY]: superseded }), [OWN_CLAIMS_KEY]: '1' }
+  const { uploads, past } = claimsOf(pin?.metadata)
+  return encodeFields({ pastUploads: pastField([...uploads, ...past]), hasOwnClaims: true })
 }
 
 /** Whether the pin has claims that were replaced and are still to end. */
-export function hasPastClaims(claims: Readonly<Record<string, string>>): boolean {
-  return (claims[PAST_UPLOADS_KEY] ?? '') !== ''
+export function hasPastClaims(claims: MetadataByKey): boolean {
+  return claimsOf(claims).past.length > 0
 }
 
 /** The name of the claim group on which a pin relies. Undefined if there is none, or the pin was removed. */
 export function groupOfPin(pin: PinNow): string | undefined {
   if (pin?.root === undefined) return undefined
-  return idsIn(pin.metadata[UPLOADS_KEY]).flatMap((id) => claimGroupOf(id) ?? [])[0]
+  return claimsOf(pin.metadata).uploads.flatMap((id) => claimGroupOf(id) ?? [])[0]
 }
 
-/** Metadata that makes a pin rely on a claim group, and marks all its other claims to end. */
+/** Metadata that makes a pin rely on a claim group, and ends the claims of its uploads. */
 export function claimsInGroup(pin: PinNow, group: string): Record<string, string> {
-  const {
-    [UPLOADS_KEY]: uploads = '',
-    [PAST_UPLOADS_KEY]: past,
-    [OWN_CLAIMS_KEY]: hasOwnClaims
-  } = pin?.metadata ?? {}
-  const replaced = [...idsIn(uploads), ...idsIn(past)].filter((id) => claimGroupOf(id) === undefined)
-  return {
-    [UPLOADS_KEY]: claimGroupId(group),
-    ...(replaced.length === 0 ? {} : { [PAST_UPLOADS_KEY]: replaced.slice(0, UPLOADS_MAX).join(' ') }),
-    ...(hasOwnClaims === '1' || (pin !== undefined && uploads === '') ? { [OWN_CLAIMS_KEY]: '1' } : {})
-  }
+  const { uploads, past } = claimsOf(pin?.metadata)
+  const replaced = [...uploads, ...past].filter((id) => claimGroupOf(id) === undefined)
+  return relyingOn(pin, [claimGroupId(group)], replaced)
 }
 
 /** Whether a group's claims are the only ones that a pin has. */
-export function hasOnlyGroupClaims(metadata: Readonly<Record<string, string>>): boolean {
-  const [id = '', ...others] = idsIn(metadata[UPLOADS_KEY])
-  return (
-    claimGroupOf(id) !== undefined &&
-    others.length === 0 &&
-    !(PAST_UPLOADS_KEY in metadata || OWN_CLAIMS_KEY in metadata)
-  )
+export function hasOnlyGroupClaims(metadata: MetadataByKey): boolean {
+  const [id = '', ...others] = claimsOf(metadata).uploads
+  const hasOtherClaims = others.length > 0 || hasField(metadata, 'pastUploads', 'hasOwnClaims')
+  return claimGroupOf(id) !== undefined && !hasOtherClaims
 }

@@ -5,19 +5,16 @@
  */
 
 import type { PeerId } from '../../base/block.ts'
-import { RESOLVED_FORKS } from './forks.ts'
+import { encodeFields, fieldOf, isFieldKey, metadataEntries } from './metadata.ts'
 import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './record.ts'
-import { RECOVERIES } from './recoveries.ts'
 import { keptRoots } from './retention.ts'
 
-/** Metadata key that names a ref's only voter. */
-const SOLE_VOTER_KEY = 'alone'
 /** Prefix of the metadata keys that describe a ref's origin. */
 export const LINEAGE_PREFIX = 'promoted.'
 
 /** The ref's only voter, if it has not been shared since its promotion. */
 export function soleVoterOf({ metadata }: Pick<RefBody, 'metadata'>): PeerId | undefined {
-  return metadata.find(({ key }) => key === SOLE_VOTER_KEY)?.value as PeerId | undefined
+  return fieldOf(metadata, 'soleVoter')
 }
 
 export interface Promotion {
@@ -38,7 +35,7 @@ const INHERITED_SEQUENCE = 0
 /** The first record of a promoted ref, to be signed by its owner. */
 export function promotedBody({ owner, name, self, from, lineage }: Promotion): RefBody {
   const { network, root, replicas, lifetimeMs, keep, metadata } = from
-  const entries = [...lineage, { key: SOLE_VOTER_KEY, value: self }]
+  const entries = [...lineage, ...metadataEntries(encodeFields({ soleVoter: self }))]
   const rest = metadata.filter(({ key }) => !isInherited(key)).slice(0, METADATA_MAX - entries.length)
   const [, ...earlier] = keptRoots(from)
   return {
@@ -61,7 +58,7 @@ export function promotedBody({ owner, name, self, from, lineage }: Promotion): R
 }
 
 function isInherited(key: string): boolean {
-  return key === SOLE_VOTER_KEY || key === RECOVERIES || key.startsWith(LINEAGE_PREFIX)
+  return isFieldKey(key, 'soleVoter', 'recoveries') || key.startsWith(LINEAGE_PREFIX)
 }
 
 /**
@@ -72,9 +69,11 @@ export function metadataAfter(
   before: RefMetadata,
   { metadata, share = false }: { metadata?: RefMetadata | undefined; share?: boolean }
 ): RefMetadata {
-  const inherited = before.filter(({ key }) => isInherited(key) && !(share && key === SOLE_VOTER_KEY))
-  const resolved = [...(metadata ?? []), ...before].find(({ key }) => key === RESOLVED_FORKS)
+  const inherited = before.filter(({ key }) => isInherited(key) && !(share && isFieldKey(key, 'soleVoter')))
+  const resolved = [...(metadata ?? []), ...before].find(({ key }) => isFieldKey(key, 'resolvedForks'))
   if (resolved !== undefined) inherited.push(resolved)
-  const rest = (metadata ?? before).filter(({ key }) => !isInherited(key) && key !== RESOLVED_FORKS)
+  const rest = (metadata ?? before).filter(
+    ({ key }) => !isInherited(key) && !isFieldKey(key, 'resolvedForks')
+  )
   return [...rest.slice(0, METADATA_MAX - inherited.length), ...inherited]
 }

@@ -38,12 +38,6 @@ const GROUPS_MAX = 2 * PREDECESSORS_MAX
 /** Earlier roots in a record. */
 export const HISTORY_MAX = 16
 export const METADATA_MAX = 16
-/** Metadata key that marks a pin, which is named by its CID and never changes its root. */
-export const PIN_MARK = 'pin'
-
-export function hasPinMark(metadata: readonly { readonly key: string }[]): boolean {
-  return metadata.some(({ key }) => key === PIN_MARK)
-}
 const METADATA_KEY_BYTES_MAX = 32
 export const METADATA_VALUE_BYTES_MAX = 512
 const PEER_ID_BYTES_MAX = 64
@@ -80,6 +74,7 @@ const body = struct({
   keep: u8,
   /** Earlier roots, newest first. */
   history: list(past, HISTORY_MAX),
+  /** The user's entries, and the protocol's fields (`fields.ts`). */
   metadata: list(
     struct({ key: text(METADATA_KEY_BYTES_MAX), value: text(METADATA_VALUE_BYTES_MAX) }),
     METADATA_MAX

@@ -3,10 +3,11 @@
  * epoch, and then ranks no longer tell an ancestor from a fork. So each recovery leaves a random id in the
  * metadata, which all later records inherit.
  */
+
+import type { Recovery } from './fields.ts'
+import { encodeFields, fieldOf, isFieldKey, type Metadata, metadataEntries } from './metadata.ts'
 import type { RefBody, RefMetadata } from './record.ts'
 
-/** Metadata key: `EPOCH:SEQUENCE:ID` for each recovery, the earliest first, separated by spaces. */
-export const RECOVERIES = 'recovered.epochs'
 /** As many recoveries as fit a metadata value. */
 const RECOVERIES_MAX = 12
 /** The branch of the records before any recovery. */
@@ -14,32 +15,22 @@ const FIRST_BRANCH = '0'
 
 type Lineage = Pick<RefBody, 'epoch' | 'since' | 'sequence' | 'metadata'>
 
-const entriesOf = (metadata: RefMetadata): string[] =>
-  metadata.find(({ key }) => key === RECOVERIES)?.value.split(' ') ?? []
-
-function recoveriesOf({
-  metadata
-}: Pick<RefBody, 'metadata'>): { epoch: number; since: number; id: string | undefined }[] {
-  return entriesOf(metadata).map((entry) => {
-    const [epoch, since, id] = entry.split(':')
-    return { epoch: Number(epoch), since: Number(since), id }
-  })
+function recoveriesOf({ metadata }: { metadata: Metadata }): readonly Recovery[] {
+  return fieldOf(metadata, 'recoveries') ?? []
 }
 
 /** The predecessor's metadata, with one more recovery. */
-export function withRecovery(
-  metadata: RefMetadata,
-  { epoch, since, id }: { epoch: number; since: number; id: string }
-): RefMetadata {
-  const value = [...entriesOf(metadata), `${epoch}:${since}:${id}`].slice(-RECOVERIES_MAX).join(' ')
-  return [...metadata.filter(({ key }) => key !== RECOVERIES), { key: RECOVERIES, value }]
+export function withRecovery(metadata: RefMetadata, recovery: Recovery & { id: string }): RefMetadata {
+  const recoveries = [...recoveriesOf({ metadata }), recovery].slice(-RECOVERIES_MAX)
+  const others = metadata.filter(({ key }) => !isFieldKey(key, 'recoveries'))
+  return [...others, ...metadataEntries(encodeFields({ recoveries }))]
 }
 
 /**
  * An id that the records of one branch share, from a recovery up to the next. Of two such records, the lower
  * is an ancestor of the higher. Undefined after a recovery without an id.
  */
-export function branchOf(record: Pick<RefBody, 'epoch' | 'metadata'>): string | undefined {
+export function branchOf(record: { epoch: number; metadata: Metadata }): string | undefined {
   return record.epoch === 0
     ? FIRST_BRANCH
     : recoveriesOf(record).find(({ epoch }) => epoch === record.epoch)?.id

@@ -1,7 +1,7 @@
 /**
  * Re-creation of a name that was removed or has expired. Its records continue those of the former name, so it
- * inherits what consensus needs: the sequence, the voters, the history, and the marks of recoveries and
- * forks. Everything else is as in a first record.
+ * inherits what consensus needs: the sequence, the voters, the history, and the lists of recoveries and
+ * resolved forks. Everything else is as in a first record.
  *
  * The signer applies this to a draft. It cannot be part of `draftRef`, because a client with its own key
  * verifies a draft by repeating it, and the node and the client may be of different releases.

@@ -2,6 +2,7 @@
  * Retention policy for replaced versions. Content that an update mostly discards is pinned for a while, so
  * that putting the wrong folder under a name, once or every night, does not destroy the earlier content.
  */
+import { hasField } from './metadata.ts'
 
 /**
  * Retention of a replaced version, in addition to the name's own, ms. Backups may go unchecked for a month.
@@ -12,11 +13,6 @@ export const REPLACED_RETENTION_MS = 30 * 86_400_000
  * each update, and would otherwise accumulate thirty versions.
  */
 export const REPLACED_MAX = 3
-
-/** Metadata key of a name that was created as a bucket: its creation time, ms since 1970. */
-export const BUCKET_CREATED = 'created'
-/** Metadata key of a name that got its root other than by a put. Its value is `TIME PUT_TIME`. */
-export const REPLACED_MARK = 'root.replaced'
 
 export interface Replaced {
   /** Size of the old content, bytes. */
@@ -46,7 +42,7 @@ export function declinesRetention(
   { keep, metadata }: { keep: number; metadata: Readonly<Record<string, string>> },
   requestedKeep: number | undefined
 ): boolean {
-  return keep === 0 && (requestedKeep === 0 || metadata[BUCKET_CREATED] === undefined)
+  return keep === 0 && (requestedKeep === 0 || !hasField(metadata, 'createdMs'))
 }
 
 /** The label of the pin that retains a replaced version. */

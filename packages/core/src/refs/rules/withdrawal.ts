@@ -7,7 +7,8 @@ import type { PeerId } from '../../base/block.ts'
 import { isRecovery } from './ballot.ts'
 import { maybeAcknowledged, type RefWant } from './draft.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
-import { compareRefs, hasPinMark, type RefRecord } from './record.ts'
+import { hasField } from './metadata.ts'
+import { compareRefs, type RefRecord } from './record.ts'
 
 /**
  * The proposals that would create, change or remove the name. Those of a pin are always finished, because
@@ -16,7 +17,7 @@ import { compareRefs, hasPinMark, type RefRecord } from './record.ts'
 export function openChanges({ best, rivals }: RefEntry): RefRecord[] {
   return rivals
     .map(({ record }) => record)
-    .filter((record) => !hasPinMark(record.metadata) && !isRecovery(record))
+    .filter((record) => !hasField(record.metadata, 'pin') && !isRecovery(record))
     .filter(({ root }) => root?.join() !== best?.record.root?.join())
 }
 

@@ -2,7 +2,7 @@ import type { PeerId, RefRecord } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Ballot, decideVote, newBallot } from '../../../src/refs/rules/ballot.ts'
-import { guardRefUpdate, RULES_MARK } from '../../../src/refs/rules/bucket-guard.ts'
+import { guardRefUpdate } from '../../../src/refs/rules/bucket-guard.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/entry.ts'
 import { ids, record, voted } from '../../support/refs.ts'
 
@@ -57,7 +57,7 @@ ballots('a record must have the voters that its predecessor named', () => {
 })
 
 ballots('a node that does not know object lock cannot move a locked bucket', () => {
-  const locked = record([], { metadata: [{ key: RULES_MARK, value: 'lock' }] })
+  const locked = record([], { metadata: [{ key: 'bucket.rules', value: 'lock' }] })
   const checked = (before: RefRecord, root: Uint8Array) => {
     const { metadata } = guardRefUpdate(before, record([before], { root, metadata: before.metadata }), true)
     return record([before], { root, metadata })

@@ -60,7 +60,7 @@ horizon('an empty commit raises it', () => {
   assert.is(collectionHorizon(successor(fourth, raised)), 3)
 })
 
-horizon('a mark that another writer has copied is void', () => {
+horizon('a window that another writer has copied is void', () => {
   assert.is(collectionHorizon(successor(fourth, metadataOf(fourth))), 5)
 })
 

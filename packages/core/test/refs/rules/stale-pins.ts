@@ -1,6 +1,7 @@
 /** The merge of a pin's removal with the updates of the other side of a partition. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { encodeField } from '../../../src/refs/rules/metadata.ts'
 import { hasDivergedPut, mergePuts } from '../../../src/refs/rules/pin-puts.ts'
 import { METADATA_MAX, type RefRecord } from '../../../src/refs/rules/record.ts'
 import { isRemovedByFork, isRestated, isUnseenPut, restating } from '../../../src/refs/rules/stale-pins.ts'
@@ -44,8 +45,10 @@ stale('a removal ends exactly the puts that it lists', () => {
     assert.not(isRemovedByFork(withPuts(restated, puts), removals), puts)
   }
   assert.ok(isUnseenPut(withPuts(pin, '3:c'), [removal]), 'the removal of a pin of an earlier release')
-  const puts = Array.from({ length: 40 }, (_, i) => `${i + 1}:a`)
-  const [earlier = '', later = ''] = [mergePuts(puts.slice(0, -1)), mergePuts(puts)]
+  const puts = Array.from({ length: 40 }, (_, i) => ({ sequence: i + 1, id: 'a' }))
+  const [earlier = '', later = ''] = [puts.slice(0, -1), puts].map((some) =>
+    encodeField('puts', mergePuts(some) ?? [])
+  )
   assert.not(isUnseenPut(withPuts(pin, earlier), [withPuts(removal, later)]), 'a full list')
 })
 
@@ -56,7 +59,7 @@ stale('a lower record is a fork if the list of the latest covers its put, but la
   for (const puts of ['', '3:b']) assert.not(hasDivergedPut(record('1:a'), record(puts)), 'a dropped list')
 })
 
-stale('the mark never makes the metadata too long', () => {
+stale('the field never makes the metadata too long', () => {
   const full = Object.fromEntries(Array.from({ length: METADATA_MAX }, (_, i) => [`key${i}`, '']))
   assert.not(isRestated({ metadata: restating(pin, full) }))
 })

@@ -2,7 +2,6 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { RefWant } from '../../../src/refs/rules/draft.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from '../../../src/refs/rules/entry.ts'
-import { PIN_MARK } from '../../../src/refs/rules/record.ts'
 import { unwantedChanges, withoutUncommitted } from '../../../src/refs/rules/withdrawal.ts'
 import { ids, OWNER, record, voted } from '../../support/refs.ts'
 
@@ -50,7 +49,7 @@ test('an open settlement is withdrawn too, and one that may be committed keeps i
 })
 
 test('the proposal of a pin is never withdrawn', () => {
-  const pin = record([first], { root: undefined, metadata: [{ key: PIN_MARK, value: '1' }] })
+  const pin = record([first], { root: undefined, metadata: [{ key: 'pin', value: '1' }] })
   assert.equal(basisOf([voted(pin, 'a')], {}), [pin.hash])
 })
 

@@ -1,6 +1,6 @@
-/** The mark of an open bucket log in a name's metadata. */
+/** The header of an open bucket log in a name's metadata. */
 import { runTask } from '@cairn/blocks'
-import { LOG_MARK, type LogMark, logMarkOf, type RefBody } from '@cairn/core'
+import { fieldOf, isFieldKey, type LogHeader, type RefBody } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { RefsState } from './ref-state.ts'
@@ -9,12 +9,12 @@ export function hasOpenLog(
   { claimer }: Pick<Shell, 'claimer'>,
   { owner, metadata }: Pick<RefBody | RefView, 'owner' | 'metadata'>
 ) {
-  return claimer.shared && owner === claimer.id && logMarkOf(metadata) !== undefined
+  return claimer.shared && owner === claimer.id && fieldOf(metadata, 'log') !== undefined
 }
 
-/** Only the commit path sets the mark. A user's metadata may be a copy of a bucket's. */
-export function withoutLogMark<T extends Pick<RefBody, 'metadata'>>(body: T): T {
-  return { ...body, metadata: body.metadata.filter(({ key }) => key !== LOG_MARK) }
+/** Only the commit path sets the header. A user's metadata may be a copy of a bucket's. */
+export function withoutLogHeader<T extends Pick<RefBody, 'metadata'>>(body: T): T {
+  return { ...body, metadata: body.metadata.filter(({ key }) => !isFieldKey(key, 'log')) }
 }
 
 /**
@@ -22,8 +22,8 @@ export function withoutLogMark<T extends Pick<RefBody, 'metadata'>>(body: T): T 
  * the update can follow this very record, and a condition on its sequence still holds.
  */
 export async function endLog({ shell }: RefsState, { name, epoch, metadata }: RefBody): Promise<boolean> {
-  const [log, mark] = [await shell.refs.logs.attached, logMarkOf(metadata) as LogMark]
-  if (epoch === mark.epoch && (await runTask(log.seal(name, mark)))) return true
+  const [log, header] = [await shell.refs.logs.attached, fieldOf(metadata, 'log') as LogHeader]
+  if (epoch === header.epoch && (await runTask(log.seal(name, header)))) return true
   await runTask(log.readClosed(name))
   return false
 }

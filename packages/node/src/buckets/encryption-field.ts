@@ -1,0 +1,24 @@
+/**
+ * The field for a default encryption that release 0.6.0 has set. Only the record of a bucket outlasts its
+ * expiry, so one with a lifetime must get the field before then, even if nobody writes to it.
+ */
+import { fieldOf, hasField, type RefRecord, withLeadingFields } from '@cairn/core'
+import { type BucketGuardDeps, withDerivedFields } from '../names/bucket-guard.ts'
+import type { Shell } from '../shell/shell.ts'
+import type { BucketRefs } from './bucket-refs.ts'
+
+/** Like any update, it starts the lifetime again. */
+export async function recordDefaultEncryption(
+  shell: BucketGuardDeps & Pick<Shell, 'refs'>,
+  { latest }: Pick<BucketRefs, 'latest'>,
+  record: RefRecord
+): Promise<void> {
+  if (record.lifetimeMs === 0 || hasField(record.metadata, 'defaultEncryption')) return
+  const defaultEncryption = fieldOf((await withDerivedFields(shell, record)).metadata, 'defaultEncryption')
+  if (defaultEncryption === undefined) return
+  const { name, sequence, metadata } = await latest(record.name)
+  // A later record gets its own turn.
+  if (sequence !== record.sequence) return
+  const update = { metadata: withLeadingFields(metadata, { defaultEncryption }), ifSequence: sequence }
+  await shell.refs.set(name, { ...update, root: 'same', settle: true }, shell.claimer)
+}
