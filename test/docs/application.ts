@@ -2,90 +2,55 @@
 // limit: 480 s
 // beside others
 import { execFile } from 'node:child_process'
-import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { createServer, type Server } from 'node:http'
-import { tmpdir } from 'node:os'
 import { basename, join, relative } from 'node:path'
 import { promisify } from 'node:util'
 import { gzipSync } from 'node:zlib'
 import { serveNode } from '@cairn/gateway'
-import { createNode } from '@cairn/node'
 import { build } from 'esbuild'
 import { type Browser, chromium, type Page } from 'playwright-core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { loneNode } from '../../packages/gateway/test/support/lone.ts'
 import { listening } from '../client/support/listening.ts'
-import { ROOT } from '../structure/tree.ts'
+import { textOf } from '../structure/tree.ts'
 import { browserHere } from '../support/browser.ts'
 import { eventually } from '../support/eventually.ts'
-import { packOnce } from '../support/packed.ts'
-import { isAsShown, stepsOf } from '../support/pages.ts'
+import {
+  mustRunAsShown,
+  nodeRunsOf,
+  programsOf,
+  readmeProgramOf,
+  typeErrorsOf,
+  withPrograms
+} from './installed-programs.ts'
 
 const application = suite('application')
-const PAGE = await readFile(join(ROOT, 'docs/use/library.md'), 'utf8')
-const PROGRAM = /^```js\n\/\/ (\S+)\n([\s\S]*?)^```$/gm
+const PAGE = textOf('docs/use/library.md')
 /** Size limit of the code that a web page loads before its first call, gzipped. */
 const LOADED_BYTES_MAX = 75_000
 const MIB = 1024 * 1024
 
-/** A directory with the guide's programs and the package installed as npm would install it. */
-async function inFolder(work: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'cairn-application-'))
-  try {
-    const installed = join(folder, 'node_modules', 'cairn-store')
-    const { store, client } = await packOnce(folder)
-    await cp(store.folder, installed, { recursive: true })
-    await cp(client.folder, join(folder, 'node_modules', 'cairn-client'), { recursive: true })
-    await symlink(join(ROOT, 'packages/store/node_modules'), join(installed, 'node_modules'))
-    for (const [, name = '', text = ''] of PAGE.matchAll(PROGRAM)) await writeFile(join(folder, name), text)
-    await work(folder)
-  } finally {
-    await rm(folder, { recursive: true, force: true })
-  }
-}
+const inFolder = (work: (folder: string) => Promise<void>) => withPrograms(programsOf(PAGE), work)
 
-application('each Node program prints the output shown in the guide', () =>
+application('the programs type-check, and those for Node print the output shown in the guide', () =>
   inFolder(async (folder) => {
-    const node = await createNode({ home: ':memory:' })
-    const { url, close } = await serveNode(node, { onStop: () => {} })
-    try {
-      const steps = stepsOf(PAGE.replace(/<!-- page not run[^>]*-->/, ''))
-      const runs = steps.flatMap((step) => (step.type === 'command' ? [step] : []))
-      const programs = runs.filter(({ command }) => command.startsWith('node '))
-      assert.is(programs.length, 8)
-      await mkdir(join(folder, 'Letters'))
-      await writeFile(join(folder, 'Letters', 'ann.txt'), 'Dear Ann')
-      const local = { CAIRN_HOME: join(folder, 'home'), CAIRN_NODE: url }
-      for (const { command, shown = '', line } of programs) {
-        const env = { ...process.env, ...local, CAIRN_URL: url, CAIRN_TOKEN: node.token }
-        const args = command.split(' ').slice(1)
-        const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: folder, env })
-        assert.ok(isAsShown(shown, stdout), `line ${line} of the page: ${command} printed\n${stdout}`)
-      }
-      const readme = await readFile(join(ROOT, 'packages/cli/README.md'), 'utf8')
-      const program = /^```js\n([\s\S]*?)^```$/m.exec(readme)?.[1] ?? ''
-      await writeFile(join(folder, 'readme.mjs'), program.replace('http://127.0.0.1:7401', url))
-      const env = { ...process.env, CAIRN_TOKEN: node.token }
-      const { stdout } = await promisify(execFile)(process.execPath, ['readme.mjs'], { cwd: folder, env })
-      assert.is(stdout, 'hello\n')
-    } finally {
-      await close()
-      await node.stop()
-    }
+    assert.equal(await typeErrorsOf(folder, programsOf(PAGE)), [])
+    const runs = nodeRunsOf(PAGE)
+    assert.is(runs.length, 8)
+    await mustRunAsShown(folder, runs)
   })
 )
 
-application("the README's program runs outside a clone", () =>
-  inFolder(async (folder) => {
-    const [[, name = '', text = ''] = []] = (await readFile(join(ROOT, 'README.md'), 'utf8')).matchAll(
-      PROGRAM
-    )
-    await writeFile(join(folder, name), text)
-    const { stdout } = await promisify(execFile)(process.execPath, [name], { cwd: folder })
-    assert.is(stdout, 'hello\n')
-  })
-)
+application('the programs of the READMEs run outside a clone', () => {
+  const programs = programsOf(textOf('README.md'))
+  for (const name of ['cli', 'client'])
+    programs.set(`${name}.mjs`, readmeProgramOf(textOf(`packages/${name}/README.md`)))
+  assert.is(programs.size, 3)
+  const runs = [...programs.keys()].map((file) => ({ file, shown: 'hello' }))
+  return withPrograms(programs, (folder) => mustRunAsShown(folder, runs))
+})
 
 application('an unsupported Node version gets a clear error', () =>
   inFolder(async (folder) => {

@@ -177,9 +177,12 @@ export async function allPages(): Promise<string[]> {
   return ['README.md', 'packages/cli/README.md', ...manual.sort()]
 }
 
-/** Runs all steps of a page. */
 export async function runPage(page: string): Promise<void> {
-  const text = await readFile(join(ROOT, page), 'utf8')
+  await runText(await readFile(join(ROOT, page), 'utf8'))
+}
+
+/** Runs all steps of a page. */
+export async function runText(text: string): Promise<void> {
   const steps = stepsOf(text)
   if (steps.length === 0) return
   const missing = toolsOf(text).filter((tool) => spawnSync('which', [tool]).status !== 0)
