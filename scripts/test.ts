@@ -5,7 +5,6 @@
  * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
  * --all, --rest                    every test but those of a release; only those that `npm test` leaves out
  * --release                        the campaigns in full, and the quick tests on every supported Node
- * --core                           core only: its types, its tests and twenty seeds
  * --node MAJOR, --node PATH        the pinned version or the binary of Node that runs the test files
  * --oldest-node                    also the quick tests on the oldest supported Node
  * --no-check                       the test files only
@@ -35,7 +34,7 @@ const AT_ONCE_MAX = AT_ONCE + availableParallelism()
 /** Time limit of a whole campaign, and of a file that gets only the CPU time that others leave. */
 const EXTENDED_LIMIT_MS = 3_600_000
 
-const USAGE = 'npm test -- [--all | --rest | --release | --core] [PATH ...]'
+const USAGE = 'npm test -- [--all | --rest | --release] [PATH ...]'
 
 /** Tests in these directories start nodes through the CLI. */
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
@@ -167,7 +166,6 @@ function options(): Options {
         all: { type: 'boolean', default: false },
         rest: { type: 'boolean', default: false },
         release: { type: 'boolean', default: false },
-        core: { type: 'boolean', default: false },
         'oldest-node': { type: 'boolean', default: false },
         'no-skips': { type: 'boolean', default: false }
       },
@@ -176,7 +174,7 @@ function options(): Options {
     const { node = process.execPath } = values
     const path = /^\d+$/.test(node) ? pinnedNode(Number(node)) : node
     if (!existsSync(path)) throw new Error(`no Node at ${path}`)
-    const choice = (['release', 'all', 'rest', 'core'] as const).find((name) => values[name]) ?? 'quick'
+    const choice = (['release', 'all', 'rest'] as const).find((name) => values[name]) ?? 'quick'
     return {
       node: path,
       checks: values['no-check'] ? [] : CHECKS[choice],

@@ -1,5 +1,5 @@
 /** Checks other than test files: format, lint, types and simulator seeds. Each counts as one test. */
-import { spawn } from 'node:child_process'
+import { execFile } from 'node:child_process'
 import type { Choice } from './choose.ts'
 import type { Outcome } from './run.ts'
 
@@ -18,6 +18,9 @@ const simulate = (args: string): Check => ({
 const BIOME = 'node_modules/@biomejs/biome/bin/biome'
 const TSC = 'node_modules/typescript/bin/tsc'
 
+/** A check that prints more fails. */
+const OUTPUT_BYTES_MAX = 64 * 1024 * 1024
+
 /** Further checkers would repeat each other's work, on cores that the tests need. */
 const TSC_FLAGS = ['--checkers', '1', '--pretty', 'false']
 
@@ -32,11 +35,6 @@ const LONG_CHECKS: readonly Check[] = [
   { name: 'check: tsc -p scripts', args: [TSC, '-p', 'scripts', ...TSC_FLAGS] }
 ]
 
-const CORE_CHECKS: readonly Check[] = [
-  { name: 'check: core types', args: [TSC, '-b', 'packages/core', '--pretty', 'false'] },
-  simulate('--seeds 20 --nodes 7')
-]
-
 /** The simulator's campaigns. `--ci` plays seeds of one hour, checks determinism and tests every mutant. */
 const RELEASE_CHECKS: readonly Check[] = [
   simulate('--ci --seeds 60'),
@@ -48,7 +46,6 @@ export const CHECKS: Record<Choice, readonly Check[]> = {
   quick: QUICK_CHECKS,
   rest: LONG_CHECKS,
   all: [...QUICK_CHECKS, ...LONG_CHECKS],
-  core: CORE_CHECKS,
   release: RELEASE_CHECKS
 }
 
@@ -61,24 +58,20 @@ export const ARM64_CHECK: Check = {
 export async function* runChecks(root: string, checks: readonly Check[]): AsyncGenerator<Outcome> {
   for (const { name, args } of checks) {
     const startedMs = performance.now()
-    const { code, output } = await finished(args, root)
+    const { problems, output } = await finished(args, root)
     const seconds = (performance.now() - startedMs) / 1_000
-    const problems = code === 0 ? [] : [`exited with ${code}`]
     const failed = problems.length
     yield { name, passed: 1 - failed, failed, skipped: [], seconds, problems, output }
   }
 }
 
-function finished(args: readonly string[], cwd: string): Promise<{ code: number; output: string }> {
-  const child = spawn(process.execPath, args, { cwd, stdio: ['ignore', 'pipe', 'pipe'] })
-  let output = ''
-  const append = (text: string): void => {
-    output += text
-  }
-  child.stdout.setEncoding('utf8').on('data', append)
-  child.stderr.setEncoding('utf8').on('data', append)
+function finished(args: readonly string[], cwd: string): Promise<{ problems: string[]; output: string }> {
   return new Promise((resolve) => {
-    child.once('error', (error) => resolve({ code: 127, output: `${error.message}\n` }))
-    child.once('close', (code) => resolve({ code: code ?? 128, output }))
+    execFile(process.execPath, args, { cwd, maxBuffer: OUTPUT_BYTES_MAX }, (error, stdout, stderr) =>
+      resolve({
+        problems: error ? [`exited with ${error.code ?? error.signal}`] : [],
+        output: stdout + stderr
+      })
+    )
   })
 }

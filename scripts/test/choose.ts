@@ -10,13 +10,12 @@ const SHARING = /^(?:packages\/\w+|test(?:\/client|\/structure)?)\//
 /** Files in a batch. Larger batches would leave a core idle at the end of a run. */
 const BATCH_FILES_MAX = { quick: 40, long: 8, endToEnd: 3 }
 
-export type Choice = 'quick' | 'rest' | 'all' | 'core' | 'release'
+export type Choice = 'quick' | 'rest' | 'all' | 'release'
 
 export function choose(found: readonly TestFile[], choice: Choice): TestFile[] {
   if (choice === 'release') return found.filter(({ campaign, releaseOnly }) => campaign || releaseOnly)
   const files = found.filter(({ releaseOnly }) => !releaseOnly)
   if (choice === 'all') return files
-  if (choice === 'core') return files.filter(({ path, quick }) => quick && path.startsWith('packages/core/'))
   return files.filter(({ quick }) => quick === (choice === 'quick'))
 }
 

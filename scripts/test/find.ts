@@ -3,8 +3,8 @@
  * other files there are support code. `fixtures` directories are skipped, because their contents may be
  * broken on purpose.
  */
-import { type Dirent, readdirSync, readFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { globSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
 
 /** Default time limit of a file. It only ends a hang: a quick file takes seconds. */
 const LIMIT_DEFAULT_S = 120
@@ -12,7 +12,8 @@ const LIMIT_DEFAULT_S = 120
 const LIMIT_MAX_S = 600
 /** Only the start of a file is searched for directives. */
 const HEAD_CHARS = 2_000
-const NEVER_SEARCHED = new Set(['node_modules', 'fixtures', 'dist'])
+const SEARCHED = ['packages/*/test/**/*.ts', 'test/**/*.ts']
+const NEVER_SEARCHED = ['**/node_modules/**', '**/fixtures/**', '**/dist/**']
 const UNTIMED = /^(?:packages\/(?:core|simulator)|test\/model)\//
 
 export interface TestFile {
@@ -39,12 +40,8 @@ export interface TestFile {
 
 /** All TypeScript files in the test directories, including support code, sorted. */
 export function filesBelowTests(root: string): string[] {
-  const found: string[] = []
-  for (const name of childrenOf(join(root, 'packages'))) {
-    if (name.isDirectory()) collect(join(root, 'packages', name.name, 'test'), found)
-  }
-  collect(join(root, 'test'), found)
-  return found.map((path) => relative(root, path).replaceAll('\\', '/')).sort()
+  const found = globSync(SEARCHED, { cwd: root, exclude: NEVER_SEARCHED })
+  return found.map((path) => path.replaceAll('\\', '/')).sort()
 }
 
 /** All test files. */
@@ -84,22 +81,5 @@ export function describe(root: string, path: string): TestFile {
   return {
     ...file,
     problem: `declares a limit of ${seconds} s, but the maximum is ${LIMIT_MAX_S} s: split the file`
-  }
-}
-
-function collect(directory: string, found: string[]): void {
-  for (const entry of childrenOf(directory)) {
-    const path = join(directory, entry.name)
-    if (entry.isDirectory() && !NEVER_SEARCHED.has(entry.name)) collect(path, found)
-    else if (entry.isFile() && entry.name.endsWith('.ts')) found.push(path)
-  }
-}
-
-function childrenOf(directory: string): Dirent[] {
-  try {
-    return readdirSync(directory, { withFileTypes: true })
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [] // a package without tests yet
-    throw error
   }
 }

@@ -1,11 +1,10 @@
 /**
- * Leak detection for processes and their listening TCP ports. A process belongs to a test if it is in the
- * test's process group or session, or has the test's TMPDIR in its environment, which also catches daemons.
- * Uses /proc on Linux. On macOS, `ps` reveals only the process group. Windows has neither, so no leaked
- * process is detected there.
+ * Leak detection for processes. A process belongs to a test if it is in the test's process group or session,
+ * or has the test's TMPDIR in its environment, which also catches daemons. Uses /proc on Linux. On macOS,
+ * `ps` reveals only the process group. Windows has neither, so no leaked process is detected there.
  */
 import { spawnSync } from 'node:child_process'
-import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 
 export interface Owner {
   /** The leader of the test's process group and session. */
@@ -17,14 +16,10 @@ export interface Owner {
 export interface Left {
   pid: number
   command: string
-  /** Listening addresses, such as `127.0.0.1:4001`. */
-  ports: string[]
 }
 
 /** Characters of a command line that a report shows. */
 const COMMAND_CHARS = 160
-/** TCP_LISTEN in the `st` column of /proc/net/tcp. */
-const LISTENING = '0A'
 
 /** The test's live processes, including its main process. */
 export function processesOf(owner: Owner): Left[] {
@@ -42,11 +37,6 @@ export function isWorking(pid: number): boolean {
   } catch (error) {
     return absent(error, false)
   }
-}
-
-export function describeLeft({ pid, command, ports }: Left): string {
-  const listening = ports.length === 0 ? '' : `, listening on ${ports.join(', ')}`
-  return `process ${pid} (${command})${listening}`
 }
 
 /** Named network namespaces, which outlive the process that created them. */
@@ -81,7 +71,7 @@ export function pidsOf(owner: Owner): number[] {
 }
 
 function fromProc(owner: Owner): Left[] {
-  return pidsOf(owner).map((pid) => ({ pid, command: commandOf(pid), ports: portsOf(pid) }))
+  return pidsOf(owner).map((pid) => ({ pid, command: commandOf(pid) }))
 }
 
 /** The fields of /proc/PID/stat that follow the command: state, parent, group, session and so on. */
@@ -101,42 +91,6 @@ function belongs(pid: number, owner: Owner): boolean {
 
 function commandOf(pid: number): string {
   return readProc(`${pid}/cmdline`).replaceAll('\0', ' ').trim().slice(0, COMMAND_CHARS)
-}
-
-function portsOf(pid: number): string[] {
-  const inodes = new Set(socketsOf(pid))
-  const lines = ['tcp', 'tcp6'].flatMap((table) => readProc(`${pid}/net/${table}`).split('\n').slice(1))
-  return lines
-    .map((line) => line.trim().split(/\s+/))
-    .filter((columns) => columns[3] === LISTENING && inodes.has(columns[9] as string))
-    .map((columns) => addressOf(columns[1] as string))
-}
-
-function socketsOf(pid: number): string[] {
-  try {
-    return readdirSync(`/proc/${pid}/fd`).flatMap((fd) => {
-      const inode = /^socket:\[(\d+)\]$/.exec(linkOf(`/proc/${pid}/fd/${fd}`))?.[1]
-      return inode === undefined ? [] : [inode]
-    })
-  } catch (error) {
-    return absent(error, [])
-  }
-}
-
-/** `0100007F:0FA1` is 127.0.0.1:4001. For IPv6 only the port is decoded. */
-function addressOf(local: string): string {
-  const [address = '', port = ''] = local.split(':')
-  const bytes = address.match(/../g)?.map((byte) => Number.parseInt(byte, 16)) ?? []
-  const host = bytes.length === 4 ? bytes.reverse().join('.') : '[ipv6]'
-  return `${host}:${Number.parseInt(port, 16)}`
-}
-
-function linkOf(path: string): string {
-  try {
-    return readlinkSync(path)
-  } catch (error) {
-    return absent(error, '')
-  }
 }
 
 function readProc(name: string): string {
@@ -159,6 +113,6 @@ function fromPs(owner: Owner): Left[] {
   return stdout.split('\n').flatMap((line) => {
     const [, pid, group, state, command = ''] = /^\s*(\d+)\s+(\d+)\s+(\S+)\s+(.*)$/.exec(line) ?? []
     if (Number(group) !== owner.pid || state?.startsWith('Z')) return []
-    return [{ pid: Number(pid), command: command.slice(0, COMMAND_CHARS), ports: [] }]
+    return [{ pid: Number(pid), command: command.slice(0, COMMAND_CHARS) }]
   })
 }

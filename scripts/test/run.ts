@@ -20,15 +20,7 @@ import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { measureCpu } from './cpu-time.ts'
 import type { TestFile } from './find.ts'
-import {
-  describeLeft,
-  isWorking,
-  killAll,
-  type Left,
-  networkNamespaces,
-  type Owner,
-  processesOf
-} from './leaks.ts'
+import { isWorking, killAll, type Left, networkNamespaces, type Owner, processesOf } from './leaks.ts'
 import { inOwnNetwork } from './own-network.ts'
 import { type Assignment, END_LINE } from './protocol.ts'
 
@@ -87,8 +79,6 @@ interface End {
   stopped?: 'limit' | 'linger'
   /** Processes other than the main one that were alive at the end. */
   left: Left[]
-  /** Addresses on which the main process was listening when it was killed. */
-  ports: string[]
   cpuSeconds: number
   isWorkerKept: boolean
 }
@@ -206,13 +196,12 @@ async function runOn(
   assignment: Assignment,
   { owner, limitMs, lingerMs, isLast }: { owner: Owner; limitMs: number; lingerMs: number; isLast: boolean }
 ): Promise<End> {
-  const end: End = { code: 0, signal: null, left: [], ports: [], cpuSeconds: 0, isWorkerKept: false }
+  const end: End = { code: 0, signal: null, left: [], cpuSeconds: 0, isWorkerKept: false }
   let linger: NodeJS.Timeout | undefined
   const stop = (why: 'limit' | 'linger'): void => {
     end.stopped = why
     const alive = processesOf(owner)
     end.left = alive.filter(({ pid }) => pid !== owner.pid)
-    end.ports = alive.find(({ pid }) => pid === owner.pid)?.ports ?? []
     killAll(alive)
     worker.child.kill('SIGKILL') // on Windows, the list is empty
   }
@@ -316,13 +305,12 @@ function judge(file: TestFile, end: End, traces: Traces, output: string, seconds
 }
 
 function exitProblems(file: TestFile, end: End, summed: boolean): string[] {
-  const open = end.ports.length === 0 ? '' : `; it listens on ${end.ports.join(', ')}`
   if (end.stopped === 'linger' || (end.stopped === 'limit' && summed)) {
-    return [`did not end after its last test: something is left open (a server, a timer, a child)${open}`]
+    return ['did not end after its last test: something is left open (a server, a timer, a child)']
   }
   if (end.stopped === 'limit') {
     const more = 'find what never settles, or declare more with `// limit: N s`'
-    return [`not done after ${file.limitMs / 1_000} s: ${more}${open}`]
+    return [`not done after ${file.limitMs / 1_000} s: ${more}`]
   }
   if (end.signal !== null) return [`was ended by ${end.signal}`]
   return end.code === 0 ? [] : [`exited with ${end.code ?? 'nothing: it could not be started'}`]
@@ -342,7 +330,7 @@ function whatItReported(all: { total: number; passed: number; skipped: number }[
 
 function whatItLeft({ left, stopped }: End, { files, namespaces }: Traces): string[] {
   const when = stopped === undefined ? 'left behind' : 'had running'
-  const problems = left.map((process) => `${when} ${describeLeft(process)}`)
+  const problems = left.map(({ pid, command }) => `${when} process ${pid} (${command})`)
   if (files.length > 0) problems.push(`left in its TMPDIR: ${files.join(', ')}`)
   if (namespaces.length > 0) problems.push(`left the network namespaces ${namespaces.join(', ')}`)
   return problems

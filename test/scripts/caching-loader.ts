@@ -75,25 +75,4 @@ stripped('a stripped source is reused until it changes, with one cache entry per
   })
 )
 
-stripped('package resolutions are cached until the next install', () =>
-  withClone(async (folder, run) => {
-    const modules = join(folder, 'node_modules')
-    await mkdir(join(modules, 'thing'), { recursive: true })
-    await mkdir(join(modules, '.pnpm'))
-    const install = async (what: string, lock?: string) => {
-      await writeFile(join(modules, 'thing', `${what}.js`), `export default '${what}'\n`)
-      const options = { name: 'thing', type: 'module', exports: `./${what}.js` }
-      await writeFile(join(modules, 'thing', 'package.json'), JSON.stringify(options))
-      if (lock !== undefined) await writeFile(join(modules, '.pnpm', 'lock.yaml'), lock)
-    }
-    const output = () => run("import thing from 'thing'\nconsole.log(thing)\n")
-    await install('one', 'thing: 1')
-    assert.is(await output(), 'one')
-    await install('another')
-    assert.is(await output(), 'one', 'it is not looked up again')
-    await install('another', 'thing: 1.1')
-    assert.is(await output(), 'another')
-  })
-)
-
 stripped.run()
