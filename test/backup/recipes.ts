@@ -7,7 +7,7 @@
 import { execFileSync } from 'node:child_process'
 import { chmod, chown, link, mkdir, readdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { readRecord, writeRecord } from '@cairn/backup/internal'
+import { readRecord, writeRecord } from '@cairn/backup'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventually, SLOW_POLL_MS } from '../support/eventually.ts'

@@ -12,6 +12,7 @@ const UNTESTED: Record<string, string> = {
   'packages/node/test/api/': 'contains only types',
   'packages/backup/test/api/': 'contains only types',
   'packages/backup/test/states/': 'needs nodes: see packages/cli/test',
+  'packages/backup/test/inspect/': 'needs nodes: see packages/cli/test',
   'packages/backup/test/upload/': 'needs nodes: see packages/cli/test',
   'packages/backup/test/restore/': 'needs nodes: see packages/cli/test',
   'packages/backup/test/migrations/': 'needs nodes: see packages/cli/test/trees',

@@ -111,6 +111,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'states',
     'upload',
     'restore',
+    'inspect',
     'run',
     'recovery'
   ],

@@ -3,7 +3,7 @@
 /** Items of the top level that the random actions lack: backups, encrypted names, pins and buckets. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readRecord } from '@cairn/backup/internal'
+import { readRecord } from '@cairn/backup'
 import type { Client } from '@cairn/client'
 import type { Page } from 'playwright-core'
 import { test } from 'uvu'

@@ -1,5 +1,5 @@
-/** Backups of folders, for programs. README.md describes a run. */
-export type { BackupHost } from './api/context.ts'
+/** `createBackups` for programs, and the calls of the CLI. README.md describes a run. */
+export type { BackupHost, Context, Reporter } from './api/context.ts'
 export type { BackupEvent, CallOptions, MachinesToSwitchOn } from './api/events.ts'
 export type {
   BackupOptions,
@@ -17,3 +17,90 @@ export type {
   StateInfo
 } from './api/results.ts'
 export { type Backups, createBackups } from './backups.ts'
+export { type IncrementalLimits, trackLimits } from './caches/incremental-limits.ts'
+export { settlingTimeMs } from './caches/settling-time.ts'
+export { applyMetadata } from './files/apply-metadata.ts'
+export { type SelectionOptions, selectFiles } from './files/file-selection.ts'
+export { exclusionArguments, exclusionLines, withMovedFolders } from './files/folder-exclusions.ts'
+export { checkNotOwn } from './files/own-directories.ts'
+export { METADATA_FILE, metadataOptions } from './files/posix-metadata.ts'
+export { commonParent, pathBelow, type Sources, sourcesOf } from './files/sources.ts'
+export { measure } from './files/tree-size.ts'
+export { diffStates, diffVersions } from './inspect/diff.ts'
+export { openPath } from './inspect/open-path.ts'
+export { verifyPath } from './inspect/verify.ts'
+export { retainedStates, warnOfExposedKeys } from './migrations/exposed-keys.ts'
+export { hiddenText, incompleteText } from './policy/messages.ts'
+export { overdue, type ScheduleProblem, scheduleProblems, scheduleReports } from './policy/problems.ts'
+export { applyRetention, isMisdated } from './policy/retention.ts'
+export {
+  delayAfter,
+  isDue,
+  isOverdue,
+  isSampleDue,
+  nextRunMs,
+  type OnDamaged,
+  pathsOf,
+  type Runs,
+  readRecord,
+  readRecords,
+  removeDamagedRecords,
+  removeRecord,
+  type Schedule,
+  writeRecord
+} from './policy/schedules.ts'
+export {
+  type BackupSettings,
+  isSettingArg,
+  type SettingFlags,
+  settingsOf,
+  settingsOfArgs,
+  settingsText
+} from './policy/settings.ts'
+export { parseTimeZone } from './policy/time-zone.ts'
+export { meter } from './progress/meter.ts'
+export { rollbackMetadata } from './recovery/digest-order.ts'
+export { isTopLost } from './recovery/fall-back.ts'
+export { recoverName } from './recovery/recover-name.ts'
+export { type RecoveryEvent, type RecoveryRow, recoverNames } from './recovery/recover-names.ts'
+export { download, targetOf } from './restore/download.ts'
+export { restoreChanges } from './restore/dry-run.ts'
+export { type FoundTree, findOnDisk, restoreFromDisk } from './restore/from-disk.ts'
+export { restore } from './restore/restore.ts'
+export { machinesText } from './restore/sleepers.ts'
+export { warnOfState } from './restore/state-warnings.ts'
+export { describePart } from './restore/unreadable-parts.ts'
+export { isLatestSafe, restoreSample } from './run/checks.ts'
+export { dryRun } from './run/dry-run.ts'
+export { type BackupDetails, listBackups, listStates, listVersions } from './run/listing.ts'
+export { RETAINED_MAX } from './run/options.ts'
+export { DEFAULT_RETENTION, type RunOptions } from './run/plan.ts'
+export { publish } from './run/publish.ts'
+export { redate } from './run/redate.ts'
+export { remainsOfBackup, removeBackup } from './run/removal.ts'
+export { rewrite } from './run/rewrite.ts'
+export { backUp } from './run/run.ts'
+export { saveSchedule } from './run/scheduling.ts'
+export { findFiles } from './run/search.ts'
+export { summaryText } from './run/summary.ts'
+export { blocksOf, find } from './states/dag.ts'
+export { parseDagPath } from './states/dag-path.ts'
+export { sourcePathsOf } from './states/description.ts'
+export { descriptionIfReadable, knownOriginOf } from './states/descriptions.ts'
+export { lockedAmong, removedLockedStates, restoreLockedState } from './states/locks.ts'
+export { leaseStatus, lostRootTest } from './states/losses.ts'
+export type { LockedState } from './states/own-locks.ts'
+export { backupRef, readBackupRecord } from './states/record.ts'
+export {
+  allBackups,
+  latestState,
+  nextStateMs,
+  resolveState,
+  savedMsOf,
+  titleAt,
+  withFileBytes
+} from './states/states.ts'
+export type { Change } from './states/tree-diff.ts'
+export { encrypts, needSecret } from './upload/encryption-choice.ts'
+export { warnOfNameCollisions } from './upload/name-collisions.ts'
+export { type Uploaded, type UploadOptions, uploadSources } from './upload/upload.ts'

@@ -1,6 +1,6 @@
 // limit: 120 s
 import { join } from 'node:path'
-import { readRecord } from '@cairn/backup/internal'
+import { readRecord } from '@cairn/backup'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inProcess, inScope } from './support/scope.ts'

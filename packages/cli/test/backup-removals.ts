@@ -2,8 +2,7 @@
 // limit: 300 s
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BackupEvent } from '@cairn/backup'
-import { backUp, rewrite, titleAt } from '@cairn/backup/internal'
+import { type BackupEvent, backUp, rewrite, titleAt } from '@cairn/backup'
 import { type Client, createClient } from '@cairn/client'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

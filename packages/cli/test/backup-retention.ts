@@ -2,7 +2,7 @@
 // limit: 300 s
 import { chmod, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { writeRecord } from '@cairn/backup/internal'
+import { writeRecord } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'

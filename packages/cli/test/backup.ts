@@ -2,7 +2,7 @@
 // limit: 240 s
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { delayAfter, nextStateMs, readRecords, titleAt } from '@cairn/backup/internal'
+import { delayAfter, nextStateMs, readRecords, titleAt } from '@cairn/backup'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { leftOf, parseEvery, parseTimeOfDay } from '../src/commands/backup.ts'

@@ -3,7 +3,7 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTick } from 'node:timers/promises'
-import { titleAt } from '@cairn/backup/internal'
+import { titleAt } from '@cairn/backup'
 import { createClient, type RefState } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,7 +1,7 @@
 // limit: 120 s
 import { chmod, chown, mkdir, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { targetOf } from '@cairn/backup/internal'
+import { targetOf } from '@cairn/backup'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inTempFolder } from './support/run.ts'

@@ -9,7 +9,7 @@ import {
   trackLimits,
   type UploadOptions,
   uploadSources
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { Command } from 'commander'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,5 +1,5 @@
 /** A repeated `cairn backup schedule` changes only the options that it names. */
-import type { Schedule } from '@cairn/backup/internal'
+import type { Schedule } from '@cairn/backup'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { collectUnset, mergeOptions } from '../src/commands/schedule-change.ts'

@@ -3,7 +3,7 @@ import { counted, sized } from '@cairn/core'
 
 const MIB = 1024 * 1024
 
-export const INCREMENTAL_LIMITS = {
+const INCREMENTAL_LIMITS = {
   /** Entries of the name's previous tree: two million files, and their folders. */
   entries: 2_500_000,
   /** Files in the stat cache. Each takes 50 bytes on the heap. */

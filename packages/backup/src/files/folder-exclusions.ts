@@ -78,7 +78,7 @@ function commonLastNames(a: string, b: string): number {
  * A folder that has left the backup has moved to the new one whose path ends most like its own. It was
  * renamed if it no longer exists, and one new folder has replaced only this one.
  */
-export function movesOf(from: Folders, to: Folders): Moves {
+function movesOf(from: Folders, to: Folders): Moves {
   const gone = from.filter((old) => !to.some((folder) => overlap(old, folder)))
   const added = to.filter((folder) => !from.some((old) => overlap(old, folder)))
   const isRenamed = gone.length === 1 && added.length === 1 && !gone.some(existsSync)

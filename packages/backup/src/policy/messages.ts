@@ -1,5 +1,5 @@
 /** Messages about backups that several commands, the log and the alerts share. */
-import { counted, durationText, safe, sized } from '@cairn/core'
+import { counted, safe, sized } from '@cairn/core'
 
 /** The most entries that a message names. */
 const NAMED_MAX = 5
@@ -24,23 +24,6 @@ export function shrunkText(bytes: number, larger: { name: string; bytes: number 
     `this backup is much smaller than before (${sized(bytes)}, down from ${sized(larger.bytes)} in ` +
     `${safe(larger.name)}).\n  Larger states do not expire until you confirm the change with --allow-shrink.`
   )
-}
-
-/** `every 2 d`, or `every day at 03:00 Europe/Berlin`. */
-export function scheduleText(schedule: {
-  everyMs: number
-  at?: { minutes: number; timeZone: string } | undefined
-}): string {
-  const { everyMs, at } = schedule
-  if (at === undefined) return `every ${durationText(everyMs)}`
-  const days = everyMs / 86_400_000
-  const time = new Date(at.minutes * 60_000).toISOString().slice(11, 16)
-  return `every ${days === 1 ? 'day' : `${days} days`} at ${time} ${safe(at.timeZone)}`
-}
-
-/** @param rules the retention, as flags */
-export function prunedText(title: string, rules: string): string {
-  return `removed ${safe(title)}, which expired under ${rules}`
 }
 
 function pathsText({ count, paths: all = [] }: Entries): string {

@@ -11,7 +11,7 @@ export interface ScheduleProblem {
 const ONLY_HERE = 'its latest state is not on another machine yet'
 
 /** The problems of one schedule. A backup that is overdue because it fails has both. */
-export function problemsOf(schedule: Schedule, runs: Runs | undefined, nowMs: number): ScheduleProblem[] {
+function problemsOf(schedule: Schedule, runs: Runs | undefined, nowMs: number): ScheduleProblem[] {
   const { name } = schedule
   const { error, unconfirmedMs, sampleError } = runs ?? {}
   const problems: ScheduleProblem[] = []
@@ -32,20 +32,40 @@ export function overdue(name: string, reason: string | undefined): ScheduleProbl
   return { problem: 'overdue', name, message }
 }
 
-/** The problems of a data directory's schedules. A damaged file counts as an overdue backup. */
-export async function scheduleProblems(home: string, nowMs: number): Promise<ScheduleProblem[]> {
+async function readSchedules(home: string) {
   const damaged: ScheduleProblem[] = []
   const onDamaged: OnDamaged = (error, file) => damaged.push(overdue(file, error))
   const runs = await readRecords(home, 'runs', onDamaged)
   const schedules = [...(await readRecords(home, 'schedule', onDamaged)).values()]
-  return [
-    ...schedules.flatMap((schedule) => problemsOf(schedule, runs.get(schedule.name), nowMs)),
-    ...damaged
-  ]
+  return { schedules: schedules.map((schedule) => ({ schedule, runs: runs.get(schedule.name) })), damaged }
 }
 
-/** Leaves out a failure that the message of an overdue backup repeats. */
-export function withoutRepetitions(problems: readonly ScheduleProblem[]): ScheduleProblem[] {
-  const late = new Set(problems.filter(({ problem }) => problem === 'overdue').map(({ name }) => name))
-  return problems.filter(({ problem, name }) => problem !== 'failed' || !late.has(name))
+/** The problems of a data directory's schedules, for alerts. A damaged file counts as an overdue backup. */
+export async function scheduleProblems(home: string, nowMs: number): Promise<ScheduleProblem[]> {
+  const { schedules, damaged } = await readSchedules(home)
+  return [...schedules.flatMap(({ schedule, runs }) => problemsOf(schedule, runs, nowMs)), ...damaged]
+}
+
+interface ScheduleReport {
+  schedule: Schedule
+  runs: Runs | undefined
+  isOverdue: boolean
+  /** Without a failure that the message of an overdue backup repeats. */
+  problems: ScheduleProblem[]
+}
+
+/** The state of a data directory's schedules, and its damaged files. */
+export async function scheduleReports(
+  home: string,
+  nowMs: number
+): Promise<{ reports: ScheduleReport[]; damaged: ScheduleProblem[] }> {
+  const { schedules, damaged } = await readSchedules(home)
+  const reports = schedules.map(({ schedule, runs }) => {
+    const isLate = isOverdue(schedule, runs, nowMs)
+    const problems = problemsOf(schedule, runs, nowMs).filter(
+      ({ problem }) => problem !== 'failed' || !isLate
+    )
+    return { schedule, runs, isOverdue: isLate, problems }
+  })
+  return { reports, damaged }
 }

@@ -1,25 +1,29 @@
 /** Removal of a whole backup: its name, its states, its partial state and its schedule. */
+import type { Client, TrashEntry } from '@cairn/client'
 import { CairnError, LOCK_MS, networkKind } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { removeRecord } from '../policy/schedules.ts'
-import { foreignPartialText } from '../states/partial.ts'
-import { rivalBackup, rivalError } from '../states/rivals.ts'
+import { foreignPartialText, partialOf } from '../states/partial.ts'
+import { rivalBackup, rivalError, rivalText } from '../states/rivals.ts'
 import { PARTIAL, removeSideName, STAGING, sideNamesOf } from '../states/side-names.ts'
-import { backupToRemove, isDecrypted, removeState } from '../states/states.ts'
+import { backupToRemove, isDecrypted, removeState, statesOf } from '../states/states.ts'
+import { plainStatesText } from './prune.ts'
 
 interface RemovalOptions {
   /** Bypasses the trash. */
   isPermanent: boolean
   onProgress(removed: number, total: number): void
+  /** Called before the remarks on what is left. */
+  onRemoved(states: number): void
 }
 
-/** `left` counts the states that may be another person's. With a `rival`, all states stay. */
+/** States that may be another person's stay. Returns the entry in the trash, if there is one. */
 export async function removeBackup(
   context: Context,
   name: string,
-  { isPermanent, onProgress }: RemovalOptions
-) {
-  const { signal } = context
+  { isPermanent, onProgress, onRemoved }: RemovalOptions
+): Promise<TrashEntry | undefined> {
+  const { reporter, signal } = context
   const client = await context.client()
   const { names, states: found, left } = await backupToRemove(context, name)
   const backup = { name, isEncrypted: [...names, ...found].some(isDecrypted) }
@@ -43,11 +47,11 @@ export async function removeBackup(
   const terms = { signal, ...(isAmongFriends && { lifetimeMs: LOCK_MS }) }
   const entry = isTrashed ? await client.trash.remove(trashed, terms) : undefined
   if (await removeRecord(context.home, 'schedule', name))
-    context.reporter.info('Its schedule is removed too, and does not return from the trash.')
+    reporter.info('Its schedule is removed too, and does not return from the trash.')
   for (const kind of ['runs', 'pending'] as const) await removeRecord(context.home, kind, name)
   for (const ref of [...staged.own, ...(entry === undefined ? partials.own : [])])
     await removeSideName(client, ref, signal)
-  if (partials.foreign.length > 0) context.reporter.warn(foreignPartialText(name))
+  if (partials.foreign.length > 0) reporter.warn(foreignPartialText(name))
   if (entry === undefined && found.length > 0) {
     // The states go last: as long as one is left, an interrupted removal can be repeated.
     if (names.length > 0) await client.refs.rm(name, { signal })
@@ -56,5 +60,23 @@ export async function removeBackup(
       await removeState(client, state)
     }
   }
-  return { removed: states.length, hadPartial: partials.own.length > 0, left, rival, trashEntry: entry }
+  onRemoved(states.length)
+  if (partials.own.length > 0) reporter.info('Its partial state is removed too.')
+  if (rival !== undefined)
+    reporter.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
+  if (left > 0) reporter.info(plainStatesText(name, left))
+  return entry
+}
+
+/** The states that a backup keeps without its name. Other names have none. */
+export async function remainsOfBackup(
+  client: Client,
+  name: string,
+  signal: AbortSignal
+): Promise<{ states: number; hasPartial: boolean }> {
+  const [states, partial] = await Promise.all([
+    statesOf(client, name, signal),
+    partialOf(client, name, signal)
+  ])
+  return { states: states.length, hasPartial: partial !== undefined }
 }

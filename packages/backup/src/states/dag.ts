@@ -1,6 +1,6 @@
 /** Resolution of `NAME/path` and `CID/path` to a CID, and block getters for `@cairn/blocks`. */
 
-import { CODECS, folderOf, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
+import { CODECS, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { CairnError, createLru, operand } from '@cairn/core'
 import { findPastBucket, type PastBucket } from './bucket-history.ts'
@@ -79,11 +79,6 @@ async function findInPast(
 function nameOfRef(text: string): string {
   const last = text.split('/').findLast((name) => name !== '') ?? text
   return last.replace(/@\d+$/, '')
-}
-
-/** Undefined for a bucket folder, which has no CID that others could resolve. */
-export function cidText(cid: Cid): string | undefined {
-  return folderOf(cid) === undefined ? `${cid}` : undefined
 }
 
 /** Caches the root block, which several callers need. For a small file it is the only block. */

@@ -4,13 +4,22 @@
  */
 import type { Client } from '@cairn/client'
 import { CairnError, isUnreadable, operand, safe } from '@cairn/core'
-import { type LockedState, lockedStates, type StateOfLock } from './own-locks.ts'
+import { type LockedState, lockedStates, ownLocks, type StateOfLock } from './own-locks.ts'
 import { allBackups } from './states.ts'
 
 export { type LockedState, ownLocks } from './own-locks.ts'
 
 export function isLocked({ root }: Pick<LockedState, 'root'>, locks: readonly LockedState[]): boolean {
   return locks.some((lock) => lock.root.equals(root))
+}
+
+export async function lockedAmong<State extends Pick<LockedState, 'root'>>(
+  states: readonly State[],
+  client: Client,
+  signal: AbortSignal
+): Promise<State[]> {
+  const locks = await ownLocks(client, signal)
+  return states.filter((state) => isLocked(state, locks))
 }
 
 /** The locked states that have lost their pins, by backup and oldest first. */

@@ -105,7 +105,7 @@ export interface LifecycleRule {
 
 export const SETTINGS_KEY = `${HIDDEN}settings`
 /** Size limit of the JSON document, bytes. It must fit into an entry's attributes. */
-export const SETTINGS_BYTES_MAX = 16_000
+const SETTINGS_BYTES_MAX = 16_000
 
 /**
  * A document has the lowest version that describes it, because older nodes refuse the bucket otherwise.

@@ -1,25 +1,18 @@
 /** `cairn backup ls|versions|find|diff`: the commands that read stored states. */
 import {
   type BackupDetails,
-  blocksOf,
-  diffTrees,
-  find,
+  diffStates,
   findFiles,
   hiddenText,
-  isInFuture,
   latestState,
   listBackups,
   listStates,
   listVersions,
-  parseNameAtState,
   savedMsOf,
-  scheduleText,
   settingsText,
-  statesToRead,
-  timeSpellingError,
   warnOfExposedKeys
-} from '@cairn/backup/internal'
-import { CairnError } from '@cairn/core'
+} from '@cairn/backup'
+import { scheduleText } from '../output/backup-texts.ts'
 import { printChanges } from '../output/changes.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
@@ -120,25 +113,6 @@ export async function printMatches(
     session.out.result(file, () => `${size(file.size).padStart(8)}  ${safe(file.path)}`)
 }
 
-/** Compares a state with another or with the latest. A name alone compares its last two states. */
-export async function diffStates(session: Session, first: string, second: string | undefined): Promise<void> {
-  const { out, signal } = session
-  const client = await session.client()
-  const dated = parseNameAtState(first)
-  const pair = second === undefined ? dated && [first, `${dated.name}@latest${dated.path}`] : [first, second]
-  const [from = '', to = ''] = pair ?? (await lastTwoStates(session, first))
-  const [before, after] = [await find(from, client, signal), await find(to, client, signal)]
-  await printChanges(out, diffTrees(before.cid, after.cid, blocksOf(client, signal)))
-}
-
-async function lastTwoStates({ signal, ...session }: Session, name: string): Promise<string[]> {
-  const states = await statesToRead(await session.client(), name, signal)
-  const [latest, previous] = states.filter(({ atMs }) => !isInFuture(atMs, Date.now()))
-  if (latest !== undefined && previous !== undefined) return [previous.name, latest.name]
-  throw (
-    timeSpellingError(name) ??
-    new CairnError('NOT_FOUND', latest ? `${name} has only one state` : `there is no backup of ${name}`, {
-      hint: latest ? 'to compare it with its folder, back up with --dry-run' : 'cairn backup ls'
-    })
-  )
+export function printDifferences(session: Session, first: string, second: string | undefined): Promise<void> {
+  return printChanges(session.out, diffStates(session, first, second))
 }

@@ -1,12 +1,11 @@
 /** `cairn backup unlock`, and what other commands say and do about locked states that were removed. */
 import {
-  isLocked,
   type LockedState,
-  ownLocks,
+  lockedAmong,
   removedLockedStates,
   restoreLockedState,
   withFileBytes
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { momentText, operand, plural, safe } from '../output/format.ts'
@@ -41,8 +40,7 @@ export async function reportLockedStates(
   { out, signal, ...session }: Session,
   states: readonly (Pick<LockedState, 'root'> & { name: string })[]
 ): Promise<void> {
-  const locks = await ownLocks(await session.client(), signal)
-  const locked = states.filter((state) => isLocked(state, locks))
+  const locked = await lockedAmong(states, await session.client(), signal)
   const [newest] = locked
   if (newest !== undefined)
     out.info(`Locked against theft: ${plural(locked.length, 'state')}, up to ${safe(newest.name)}.`)

@@ -4,7 +4,7 @@
  * asked nothing.
  */
 import { createInterface } from 'node:readline/promises'
-import { encrypts } from '@cairn/backup/internal'
+import { encrypts } from '@cairn/backup'
 import { CairnError, isError, isPersonal } from '@cairn/core'
 import { isPhraseConfirmed, isPhraseUnseen, ownSecret, recordPhraseSeen } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'

@@ -2,12 +2,7 @@
  * Backup problems for `cairn status`: incomplete backups, and this machine's schedules that need attention.
  */
 
-import {
-  incompleteText,
-  type ScheduleProblem,
-  scheduleProblems,
-  withoutRepetitions
-} from '@cairn/backup/internal'
+import { incompleteText, type ScheduleProblem, scheduleReports } from '@cairn/backup'
 import type { Listing } from '@cairn/client/internal'
 import { fieldKey, hasOneOwner, incompleteBackups } from '@cairn/core'
 import { operand, safe } from '../output/format.ts'
@@ -44,7 +39,8 @@ export async function backupProblems({ home }: Session, stored: Listing | Error)
       const message = `${incompleteText(name, { count: unread })}; see cairn backup ls ${safe(operand(name))}`
       return { problem: 'incomplete', name, message }
     })
-    return [...incomplete, ...withoutRepetitions(await scheduleProblems(home, Date.now()))]
+    const { reports, damaged } = await scheduleReports(home, Date.now())
+    return [...incomplete, ...reports.flatMap(({ problems }) => problems), ...damaged]
   } catch (error) {
     return [{ problem: 'unknown', message: `could not check the backups: ${safe((error as Error).message)}` }]
   }

@@ -1,5 +1,5 @@
 /** `cairn backup rewrite|rm`: the commands that remove files from states, or a whole backup. */
-import { plainStatesText, removeBackup, rewrite, rivalText } from '@cairn/backup/internal'
+import { removeBackup, rewrite } from '@cairn/backup'
 import type { Command } from 'commander'
 import { printChange } from '../output/changes.ts'
 import { plural, safe } from '../output/format.ts'
@@ -36,18 +36,15 @@ export async function rewriteStates(session: Session, name: string, command: Com
 
 export async function remove(session: Session, name: string, command: Command): Promise<void> {
   const { out } = session
-  const { removed, hadPartial, left, rival, trashEntry } = await removeBackup(session, name, {
+  const trashEntry = await removeBackup(session, name, {
     isPermanent: command.opts().permanent === true,
-    onProgress: (done, total) => out.live.show(() => `${done} of ${plural(total, 'state')} removed`)
+    onProgress: (done, total) => out.live.show(() => `${done} of ${plural(total, 'state')} removed`),
+    onRemoved: (states) =>
+      out.result(
+        { name, states },
+        () => `no longer kept: ${safe(name)}, and ${plural(states, 'state')} of it`
+      )
   })
-  out.result(
-    { name, states: removed },
-    () => `no longer kept: ${safe(name)}, and ${plural(removed, 'state')} of it`
-  )
-  if (hadPartial) out.info('Its partial state is removed too.')
-  if (rival !== undefined)
-    out.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
-  if (left > 0) out.info(plainStatesText(name, left))
   if (trashEntry !== undefined) out.info(trashedText(trashEntry))
   else if ((await reportRemovedStates(session, (one) => one === name)) === 0) out.info(GC_DELAY_NOTICE)
 }

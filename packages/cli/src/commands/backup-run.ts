@@ -1,7 +1,7 @@
 /** `cairn backup PATH`: the output and the exit code of one run, or of a dry run. */
 
-import type { BackupOptions } from '@cairn/backup'
 import {
+  type BackupOptions,
   backUp,
   dryRun,
   type Reporter,
@@ -13,7 +13,7 @@ import {
   settingsText,
   sourcesOf,
   summaryText
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { outputOfCommand } from '../local/command-input.ts'

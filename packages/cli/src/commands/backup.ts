@@ -12,7 +12,7 @@ import {
   redate,
   restoreSample,
   settingsText
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
 import type { Command } from 'commander'
 import { BACKUP_COMMAND_HINTS } from '../output/command-hints.ts'
@@ -21,7 +21,7 @@ import { duration, plural, safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
 import { collect, isWebhookUrl, parseCount, parseDuration, parseName } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { diffStates, printBackups, printMatches, printStates, printVersions } from './backup-list.ts'
+import { printBackups, printDifferences, printMatches, printStates, printVersions } from './backup-list.ts'
 import { unlock } from './backup-locks.ts'
 import { remove, rewriteStates } from './backup-removal.ts'
 import { flagsOf, runBackup, runDry } from './backup-run.ts'
@@ -135,7 +135,7 @@ export function addBackup(root: Command, program: Program): void {
     .argument('<NAME[@TIME]>')
     .argument('[NAME@TIME]', 'state to compare with (default: the latest)')
     .summary('list the files that differ between two states (default: the last two)')
-    .action(act(program, diffStates))
+    .action(act(program, printDifferences))
   addRestore(backup, program)
   backup
     .command('rm')

@@ -1,6 +1,6 @@
 /** `cairn car export|import`: DAGs as CAR files, for archives and other IPFS tools. */
 import { open } from 'node:fs/promises'
-import { resolveState } from '@cairn/backup/internal'
+import { resolveState } from '@cairn/backup'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { writeAtomically } from '../local/atomic-write.ts'

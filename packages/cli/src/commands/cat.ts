@@ -1,6 +1,6 @@
 /** `cairn cat`: print a file to stdout, verifying every block. */
 
-import { blocksOf, find, resolveSource, withRoot } from '@cairn/backup/internal'
+import { openPath } from '@cairn/backup'
 import { readFile, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -27,10 +27,7 @@ export function addCat(root: Command, program: Program): void {
 
 /** Writes a file, or a range of it, to stdout with backpressure. */
 export async function writeContent(session: Session, text: string, range?: ByteRange): Promise<void> {
-  const { signal } = session
-  const { client, what } = await resolveSource(session, text)
-  const { cid } = await find(what, client, signal)
-  const getBlock = withRoot(cid, blocksOf(client, signal, what))
+  const { what, cid, getBlock } = await openPath(session, text)
   const { type, size = 0 } = await stat(cid, getBlock)
   if (type !== 'file') {
     const typed = operand(what)

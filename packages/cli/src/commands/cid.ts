@@ -1,6 +1,6 @@
 /** `cairn cid`: compute the CID that a put would produce, without a node. */
 
-import { checkNotOwn, type SelectionOptions, selectFiles, sourcesOf } from '@cairn/backup/internal'
+import { checkNotOwn, type SelectionOptions, selectFiles, sourcesOf } from '@cairn/backup'
 import { createCdc, fileBlocks, treeBlocks } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
 import { omitUndefined } from '@cairn/core'

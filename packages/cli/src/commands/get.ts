@@ -1,7 +1,6 @@
 /** `cairn get`: resumable, verified download of a file or directory. */
 
-import type { RestoreResult } from '@cairn/backup'
-import { download, type MetadataOptions, warnOfState } from '@cairn/backup/internal'
+import { download, type MetadataOptions, type RestoreResult, warnOfState } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, operand, plural, quoted, rate, safe, size } from '../output/format.ts'

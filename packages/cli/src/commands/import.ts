@@ -1,7 +1,7 @@
 /** `cairn import`: has the node copy a bucket from another S3 server, and reports what it could not copy. */
 
 import { readFile } from 'node:fs/promises'
-import { encrypts, meter } from '@cairn/backup/internal'
+import { encrypts, meter } from '@cairn/backup'
 import type { ImportFinding, ImportProgress } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'

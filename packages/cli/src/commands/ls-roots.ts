@@ -1,6 +1,6 @@
 /** `cairn ls` without an argument: the user's names and pins, each labelled as other commands accept it. */
 
-import { leaseStatus, lostRootTest, withFileBytes } from '@cairn/backup/internal'
+import { leaseStatus, lostRootTest, withFileBytes } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin, Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'

@@ -1,9 +1,10 @@
 /** `cairn ls`: list a directory, or all names and pins. */
 
-import { blocksOf, cidText, find, resolveSource } from '@cairn/backup/internal'
+import { openPath } from '@cairn/backup'
 import { type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
+import { cidText } from '../output/cid-text.ts'
 import { safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { listRoots } from './ls-roots.ts'
@@ -31,10 +32,8 @@ interface Line {
 
 async function ls(session: Session, text: string | undefined): Promise<void> {
   if (text === undefined) return listRoots(session)
-  const { out, signal } = session
-  const { client, what } = await resolveSource(session, text)
-  const getBlock = blocksOf(client, signal, what)
-  const { cid, root, name } = await find(what, client, signal)
+  const { out } = session
+  const { cid, root, name, getBlock } = await openPath(session, text)
   const leftOut: string[] = []
   const details = {
     name: name === `${root}` ? '' : name, // the CID has a column of its own

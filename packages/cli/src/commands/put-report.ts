@@ -1,7 +1,7 @@
 /** The result and warnings of a put. */
 
 import { basename, resolve } from 'node:path'
-import { type MetadataOptions, metadataOptions, type Sources, type Uploaded } from '@cairn/backup/internal'
+import { type MetadataOptions, metadataOptions, type Sources, type Uploaded } from '@cairn/backup'
 import type { PutResult } from '@cairn/client'
 import { EXCLUDED_PREFIX, omitUndefined } from '@cairn/core'
 import { duration, plural, quoted, rate, safe, size } from '../output/format.ts'

@@ -7,7 +7,7 @@ import {
   type UploadOptions,
   uploadSources,
   warnOfExposedKeys
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { parseDigestNames } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'

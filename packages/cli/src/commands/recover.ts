@@ -1,17 +1,5 @@
 /** `cairn recover` and `cairn ref recover`: their options and output. `backup/src/recovery` has the steps. */
-import {
-  bypassVoters,
-  type Fallback,
-  fallBack,
-  hasLosses,
-  isTopLost,
-  offlineVoters,
-  onlineNodes,
-  type RecoveryEvent,
-  type RecoveryRow,
-  recoverNames,
-  votersToBypass
-} from '@cairn/backup/internal'
+import { isTopLost, type RecoveryEvent, type RecoveryRow, recoverName, recoverNames } from '@cairn/backup'
 import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
 import { CairnError, DIRECTORY_NAME, isClaimGroupName, isTrashName, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
@@ -174,41 +162,28 @@ function conclude({ out, discardRanges, accept }: Output, rows: readonly Recover
   if (recovered.length === 0) out.info(rows.length === 0 ? 'Nothing to recover.' : 'Nothing more to recover.')
 }
 
-export async function recoverRef(
-  { out, signal, ...session }: Session,
-  name: string,
-  command: Command
-): Promise<void> {
+export async function recoverRef(session: Session, name: string, command: Command): Promise<void> {
+  const { out } = session
   const { yes, ...options } = flagsOf(command)
-  const client = await session.client()
-  const [before, peers] = [await votersToBypass(client, name, signal), await client.peers()]
-  warnOfRisk(out, [before], peers)
-  if (!yes) {
-    throw new CairnError(
-      'BAD_REQUEST',
-      `recovering ${name} may fork it, because its old voters are bypassed`,
-      {
-        hint: `if they are gone for good: cairn ref recover ${quoted(name)} --yes`
-      }
-    )
-  }
-  const found = await bypassVoters(client, name, signal)
-  let damage: Damage | undefined
-  let fallback: Fallback | undefined
-  try {
-    const gone = offlineVoters(before, onlineNodes(peers)).map(({ peer }) => peer)
-    const checked = await client.salvage(found, { ...options, gone, signal })
-    if (hasLosses(checked)) damage = checked
-    fallback = await fallBack({ client, signal }, name, checked, { ...options, gone })
-  } catch (error) {
-    // A restricted token may recover its name, but not salvage it.
-    if (!CairnError.is(error, 'FORBIDDEN')) throw error
-    out.warn(`not checked for lost blocks: ${safe(error.message)}`)
-  } finally {
-    const losses = fallback ? lostTopText(name, fallback) : damage && damageText(name, damage, options)
-    out.report({ ...found, damage, fallback }, () => refLine(found) + (losses ? `\n${losses}` : ''))
-    out.info(acknowledgedBy(found.receipts))
-    out.warn(`the old voters were replaced; the name now has ${plural(found.electorate.length, 'voter')}`)
-  }
+  const { damage, fallback } = await recoverName(session, name, {
+    ...options,
+    confirm(voters, peers) {
+      warnOfRisk(out, [voters], peers)
+      if (yes) return
+      throw new CairnError(
+        'BAD_REQUEST',
+        `recovering ${name} may fork it, because its old voters are bypassed`,
+        {
+          hint: `if they are gone for good: cairn ref recover ${quoted(name)} --yes`
+        }
+      )
+    },
+    onRecovered({ ref, damage, fallback }) {
+      const losses = fallback ? lostTopText(name, fallback) : damage && damageText(name, damage, options)
+      out.report({ ...ref, damage, fallback }, () => refLine(ref) + (losses ? `\n${losses}` : ''))
+      out.info(acknowledgedBy(ref.receipts))
+      out.warn(`the old voters were replaced; the name now has ${plural(ref.electorate.length, 'voter')}`)
+    }
+  })
   if (damage && (damage.isNew || fallback?.isSet)) throw dataLost([safe(name)], [damage], options)
 }

@@ -1,13 +1,6 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 
-import {
-  blocksOf,
-  diffTrees,
-  find,
-  parseNameAtState,
-  resolveState,
-  rollbackMetadata
-} from '@cairn/backup/internal'
+import { diffVersions, rollbackMetadata } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin, RefState, TrashEntry } from '@cairn/client'
 import { rootsKept, splitOwner } from '@cairn/client/internal'
@@ -74,22 +67,13 @@ async function log({ out, signal, ...session }: Session, typed: string): Promise
   })
 }
 
-async function diff(
-  { out, signal, ...session }: Session,
-  first: string,
-  second: string | undefined
-): Promise<void> {
-  const client = await session.client()
-  const state = await resolveState(first, client, signal)
-  const dated = state === first ? undefined : parseNameAtState(first)
-  const name = dated === undefined ? first.replace(/@\d+$/, '') : dated.name + dated.path
-  const { name: bare, ...whose } = splitOwner(name)
-  const from =
-    first === name && second === undefined
-      ? rootBefore(await client.refs.get(bare, { ...whose, signal }))
-      : state
-  const [old, now] = [await find(from, client, signal), await find(second ?? name, client, signal)]
-  await printChanges(out, diffTrees(old.cid, now.cid, blocksOf(client, signal)))
+async function diff(session: Session, first: string, second: string | undefined): Promise<void> {
+  const previousRootOf = async (typed: string): Promise<string> => {
+    const { name, ...whose } = splitOwner(typed)
+    const { refs } = await session.client()
+    return rootBefore(await refs.get(name, { ...whose, signal: session.signal }))
+  }
+  await printChanges(session.out, diffVersions(session, first, second, previousRootOf))
 }
 
 /** The state before the last edit. Background work and changes of voters or terms are updates, not edits. */

@@ -1,6 +1,6 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
-import { warnOfNameCollisions } from '@cairn/backup/internal'
+import { warnOfNameCollisions } from '@cairn/backup'
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
 import { splitOwner } from '@cairn/client/internal'
 import { isTrashName, omitUndefined } from '@cairn/core'

@@ -1,7 +1,6 @@
 /** `cairn restore`: `cairn get` with a target that must be named, as other backup tools have it. */
 
-import type { RestoreOptions } from '@cairn/backup'
-import { restore, restoreChanges } from '@cairn/backup/internal'
+import { type RestoreOptions, restore, restoreChanges } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'

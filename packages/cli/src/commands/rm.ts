@@ -1,6 +1,6 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
 
-import { partialOf, statesOf } from '@cairn/backup/internal'
+import { remainsOfBackup } from '@cairn/backup'
 import { encryptedRoot, parseStateTitle } from '@cairn/blocks'
 import type { Client, Meant, Pin, TrashEntry } from '@cairn/client'
 import { CairnError, fieldOf, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
@@ -148,7 +148,7 @@ async function report(
     { removed: `${root}`, name, ...trashField(entry) },
     () => `no longer kept: ${name === undefined ? '' : `${safe(name)}  `}${root}`
   )
-  const remains = removal.type === 'name' ? await remainsOfBackup(client, removal.ref.name, signal) : ''
+  const remains = removal.type === 'name' ? await remainsText(client, removal.ref.name, signal) : ''
   if (remains !== '')
     out.info(`still kept of its backups: ${remains}; to remove them too: cairn backup rm ${quoted(what)}`)
   if (isPart(resolved, flags))
@@ -158,13 +158,10 @@ async function report(
   return await reportRemovedStates(session, (one) => one === backup)
 }
 
-/** The states that a backup keeps without its name. Empty for other names. */
-async function remainsOfBackup(client: Client, name: string, signal: AbortSignal): Promise<string> {
-  const [states, partial] = await Promise.all([
-    statesOf(client, name, signal),
-    partialOf(client, name, signal)
-  ])
-  const kinds = [states.length > 0 && plural(states.length, 'state'), partial && 'a partial state']
+/** Empty unless the name was that of a backup. */
+async function remainsText(client: Client, name: string, signal: AbortSignal): Promise<string> {
+  const { states, hasPartial } = await remainsOfBackup(client, name, signal)
+  const kinds = [states > 0 && plural(states, 'state'), hasPartial && 'a partial state']
   return kinds.filter(Boolean).join(' and ')
 }
 

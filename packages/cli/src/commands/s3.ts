@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { encrypts } from '@cairn/backup/internal'
+import { encrypts } from '@cairn/backup'
 import type { S3Key } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'

@@ -1,5 +1,5 @@
 /** The merge of `cairn backup schedule` with the earlier schedule of its name. What it omits stays. */
-import { readRecord, type Schedule } from '@cairn/backup/internal'
+import { readRecord, type Schedule } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import { keptArgs } from '../machine/schedules.ts'
 import type { Session } from '../session/session.ts'

@@ -1,9 +1,10 @@
 /** `cairn stat`: type, size, stored digests and replica count of a CID. */
 
-import { cidText, resolveState } from '@cairn/backup/internal'
+import { resolveState } from '@cairn/backup'
 import { DIGEST_NAMES } from '@cairn/blocks'
 import { leastCopies } from '@cairn/client/internal'
 import type { Command } from 'commander'
+import { cidText } from '../output/cid-text.ts'
 import { count, safe, size } from '../output/format.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 

@@ -1,6 +1,6 @@
 /** `cairn status`: health verdict, reason and figures for the network or for one CID. */
 
-import { describePart, resolveState } from '@cairn/backup/internal'
+import { describePart, resolveState } from '@cairn/backup'
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import { problemLines, type Summary, withoutCiphertext } from '@cairn/client/internal'
 import { quotaText, seatText } from '@cairn/core'

@@ -1,6 +1,5 @@
 /** `cairn store restore`: lists and restores the backups on a surviving disk, without a node. */
-import type { RestoreOptions } from '@cairn/backup'
-import { type FoundTree, findOnDisk, restoreFromDisk } from '@cairn/backup/internal'
+import { type FoundTree, findOnDisk, type RestoreOptions, restoreFromDisk } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, operand, plural, safe, size } from '../output/format.ts'

@@ -1,6 +1,6 @@
 /** `cairn sums`: the stored digests of a tree, in the format of `sha256sum -c` and similar tools. */
 
-import { parseDagPath, resolveState } from '@cairn/backup/internal'
+import { parseDagPath, resolveState } from '@cairn/backup'
 import {
   CODECS,
   type DigestName,

@@ -3,19 +3,9 @@
  * every holder to prove that it stores the blocks.
  */
 
-import {
-  blocksOf,
-  type CompareOptions,
-  compare,
-  coverageOf,
-  describePart,
-  find,
-  newerStateOf,
-  resolveState,
-  uncoveredEntries
-} from '@cairn/backup/internal'
+import { resolveState, verifyPath } from '@cairn/backup'
 import type { ProofResult } from '@cairn/client'
-import { CairnError, operand } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { count, plural, safe, size, table } from '../output/format.ts'
@@ -48,62 +38,31 @@ async function verify(session: Session, args: string[], command: Command): Promi
       }
     )
   }
-  return remote ? await verifyRemote(session, args[0] as string) : await verifyPath(session, command, args)
+  return remote ? await verifyRemote(session, args[0] as string) : await verifyLocal(session, command, args)
 }
 
-async function verifyPath(
+async function verifyLocal(
   session: Session,
   command: Command,
   [path = '', what = '']: readonly string[]
 ): Promise<number> {
-  const { home, out, signal } = session
-  const client = await session.client()
-  const getBlock = blocksOf(client, signal)
-  const found = await find(what, client, signal)
-  const { cid } = found
-  const coverage = await coverageOf(session, what, found, getBlock)
-  const newer = coverage && (await newerStateOf(session, what, found.root))
-  if (newer !== undefined) {
-    const command = `cairn verify ${operand(path)} ${operand(newer)}`
-    out.warn(
-      `${safe(what)} is not at the latest state of its backup.\n  To compare with that one, run: ${command}`
-    )
-  }
-  const ignores = coverage && uncoveredEntries(coverage, home)
-  const hidden = command.opts<{ hidden?: boolean }>().hidden ?? coverage?.hasHidden ?? false
-  const onFile = (files: number): void => out.live.show(() => `verifying: ${plural(files, 'file')}`)
-  let failure: CairnError | undefined
-  let unreadable = 0
-  const onUnreadable: CompareOptions['onUnreadable'] = (part, error) => {
-    out.warn(`not compared: ${safe(describePart(part))}`)
-    failure ??= error
-    unreadable++
-  }
-  const differences = compare(path, cid, { getBlock, signal, home, hidden, ignores, onFile, onUnreadable })
-  let differ = 0
-  let next = await differences.next()
-  for (; next.done !== true; next = await differences.next()) {
-    const { path: name, what } = next.value
-    differ++
-    const shown = name === '' ? path : name
-    out.result({ path: shown, what }, () => `${safe(shown)}: ${what}`)
-  }
-  const same = next.value
-  if (failure !== undefined) {
-    const entries = plural(unreadable, 'stored entry', 'stored entries')
-    throw new CairnError(failure.code, `${entries} could not be read: ${failure.message}`, {
-      cause: failure,
-      hint: 'start any offline nodes and run the command again; if none is offline, store those entries again'
-    })
-  }
-  if (differ === 0) {
+  const { out } = session
+  const { cid, sameFiles, differences } = await verifyPath(session, path, what, {
+    hidden: command.opts<{ hidden?: boolean }>().hidden,
+    onFile: (files) => out.live.show(() => `verifying: ${plural(files, 'file')}`),
+    onDifference({ path: name, what }) {
+      const shown = name === '' ? path : name
+      out.result({ path: shown, what }, () => `${safe(shown)}: ${what}`)
+    }
+  })
+  if (differences === 0) {
     out.result(
-      { cid, path, files: same, same: true },
-      () => `${safe(path)}: identical, ${plural(same, 'file')}`
+      { cid, path, files: sameFiles, same: true },
+      () => `${safe(path)}: identical, ${plural(sameFiles, 'file')}`
     )
     return EXIT.ok
   }
-  out.info(`${plural(differ, 'difference')}; ${plural(same, 'file')} identical`)
+  out.info(`${plural(differences, 'difference')}; ${plural(sameFiles, 'file')} identical`)
   return EXIT.integrity
 }
 

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { overdue, scheduleProblems } from '@cairn/backup/internal'
+import { overdue, scheduleProblems } from '@cairn/backup'
 import { openName } from '@cairn/blocks'
 import { diskSpace, replaceFile } from '@cairn/blocks/node'
 import { fromRefName, hasOneOwner, incompleteBackups } from '@cairn/core'

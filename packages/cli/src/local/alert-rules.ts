@@ -4,7 +4,7 @@
  * Each condition is reported once when it starts and once when it ends, across restarts.
  */
 
-import { incompleteText, type ScheduleProblem } from '@cairn/backup/internal'
+import { incompleteText, type ScheduleProblem } from '@cairn/backup'
 import type { NodeStatus, PeerInfo } from '@cairn/client'
 import { plural, size } from '../output/format.ts'
 

@@ -3,15 +3,10 @@
  * memory.
  */
 import type { Readable } from 'node:stream'
-import {
-  hiddenText,
-  prunedText,
-  type RetentionRules,
-  type Skipped,
-  settingsText
-} from '@cairn/backup/internal'
+import { hiddenText, type RetentionRules, type Skipped } from '@cairn/backup'
 import type { TransferLine } from '../machine/restores.ts'
 import { PROGRESS_VARIABLE } from '../output/backup-events.ts'
+import { prunedText } from '../output/backup-texts.ts'
 import { EXIT } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
@@ -100,5 +95,5 @@ function log({ out }: BackupRunner, name: string, line: OutputLine): void {
   const { warning, skipped, pruned, retention = {} } = line
   if (warning !== undefined) out.warn(`backup ${safe(name)}: ${safeProse(warning)}`)
   if (skipped !== undefined && skipped.hidden.count > 0) out.info(hiddenText(name, skipped.hidden))
-  if (pruned !== undefined) out.info(prunedText(pruned, settingsText({ retention })))
+  if (pruned !== undefined) out.info(prunedText(pruned, retention))
 }

@@ -11,7 +11,7 @@ import {
   readRecords,
   type Schedule,
   writeRecord
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { createLru } from '@cairn/core'
 import type { NodeClock } from '@cairn/node'
 import { createRunControl, type RunControl } from '../machine/run-control.ts'

@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
-import { needSecret } from '@cairn/backup/internal'
+import { needSecret } from '@cairn/backup'
 import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'

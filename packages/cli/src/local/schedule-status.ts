@@ -1,6 +1,6 @@
 /** The state of a node's backup schedules, for its metrics and the web UI. */
 
-import { isOverdue, problemsOf, readRecords, withoutRepetitions } from '@cairn/backup/internal'
+import { scheduleReports } from '@cairn/backup'
 import { hideName } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { ScheduleStatus } from '@cairn/gateway'
@@ -13,15 +13,13 @@ export async function scheduleStatuses(
   control?: Pick<RunControl, 'active'>
 ): Promise<ScheduleStatus[] | undefined> {
   try {
-    const damaged = new Set<string>()
-    const schedules = [...(await readRecords(home, 'schedule', (text) => damaged.add(text))).values()]
-    const runs = await readRecords(home, 'runs', (text) => damaged.add(text))
-    if (damaged.size > 0) return undefined
-    if (schedules.length === 0) return []
+    const { reports, damaged } = await scheduleReports(home, Date.now())
+    if (damaged.length > 0) return undefined
+    if (reports.length === 0) return []
     const secret = await readSecret(home)
     return await Promise.all(
-      schedules.map(async (schedule) => {
-        const [name, last] = [toRefName(schedule.name), runs.get(schedule.name)]
+      reports.map(async ({ schedule, runs: last, isOverdue, problems }) => {
+        const name = toRefName(schedule.name)
         return {
           name,
           encryptedName: secret && (await hideName(secret, name)),
@@ -30,9 +28,9 @@ export async function scheduleStatuses(
           failures: last?.failures ?? 0,
           isPaused: schedule.isPaused === true,
           ...(control && { isRunning: control.active(schedule.name) !== undefined }),
-          isOverdue: isOverdue(schedule, last, Date.now()),
+          isOverdue,
           hasFailedTestRestore: last?.sampleError !== undefined,
-          problems: withoutRepetitions(problemsOf(schedule, last, Date.now())).map(({ message }) => message)
+          problems: problems.map(({ message }) => message)
         }
       })
     )

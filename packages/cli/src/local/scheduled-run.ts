@@ -1,14 +1,7 @@
 /**
  * One scheduled backup: the user's commands around it, its outcome, the ping, and the monthly test restore.
  */
-import {
-  isSampleDue,
-  isSettingArg,
-  pathsOf,
-  type Runs,
-  type Schedule,
-  writeRecord
-} from '@cairn/backup/internal'
+import { isSampleDue, isSettingArg, pathsOf, type Runs, type Schedule, writeRecord } from '@cairn/backup'
 import { EXIT, SAVED } from '../output/failure.ts'
 import { safe, safeProse } from '../output/format.ts'
 import { type BackupRunner, runCommand } from './backup-child.ts'

@@ -1,5 +1,5 @@
 /** The calls that a browser with local authority makes to this machine. */
-import { type Context, redate, removeDamagedRecords } from '@cairn/backup/internal'
+import { type Context, redate, removeDamagedRecords } from '@cairn/backup'
 import { phraseOf } from '@cairn/client'
 import type { LocalCallTable } from '@cairn/gateway/local'
 import { openHost } from '../session/host.ts'

@@ -1,7 +1,7 @@
 /** The calls with which a browser corrects the answers of the first start. */
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import type { Context } from '@cairn/backup/internal'
+import type { Context } from '@cairn/backup'
 import { hideName } from '@cairn/blocks'
 import { diskSpace } from '@cairn/blocks/node'
 import { secretOf } from '@cairn/client'

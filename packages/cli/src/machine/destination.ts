@@ -12,7 +12,7 @@ import {
   readRecord,
   restoreChanges,
   withMovedFolders
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { ifExists } from '@cairn/blocks/node'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { BackupPlan, Conflicts, Destination, Source } from '@cairn/gateway/local'

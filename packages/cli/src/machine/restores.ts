@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type Context, type MachinesToSwitchOn, machinesText, pathBelow } from '@cairn/backup/internal'
+import { type Context, type MachinesToSwitchOn, machinesText, pathBelow } from '@cairn/backup'
 import { syncPaths } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import type { LocalCalls, Progress, Restore } from '@cairn/gateway/local'

@@ -15,7 +15,7 @@ import {
   removeRecord,
   type Schedule,
   writeRecord
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { CairnError, toRefName } from '@cairn/core'
 import type { BackupPlan, Estimate, Progress, RunOption, ScheduledBackup } from '@cairn/gateway/local'
 import { parseName } from '../session/parse.ts'

@@ -17,7 +17,7 @@ import {
   sourcePathsOf,
   sourcesOf,
   withMovedFolders
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { walkPath } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import type { BackupPlan, Estimate, LocalCalls } from '@cairn/gateway/local'

@@ -16,7 +16,7 @@ import {
   removedLockedStates,
   restoreLockedState,
   withFileBytes
-} from '@cairn/backup/internal'
+} from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
 import { backupReportOf, CairnError } from '@cairn/core'

@@ -1,6 +1,7 @@
 /** Output of the events of uploads, downloads and backups. */
 
-import { prunedText, type Reporter, settingsText } from '@cairn/backup/internal'
+import type { Reporter } from '@cairn/backup'
+import { prunedText } from './backup-texts.ts'
 import { printChange } from './changes.ts'
 import { plural } from './format.ts'
 import type { Output } from './output.ts'
@@ -62,7 +63,7 @@ function print(out: Output, event: Event): void {
     case 'pruned': {
       const { title: pruned, root, retention } = event
       if (retention === undefined) printJson({ pruned, root })
-      else out.result({ pruned, root, retention }, () => prunedText(pruned, settingsText({ retention })))
+      else out.result({ pruned, root, retention }, () => prunedText(pruned, retention))
       return
     }
     case 'waiting':

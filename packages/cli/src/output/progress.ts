@@ -94,7 +94,7 @@ export function liveLine(stream: NodeJS.WriteStream, enabled: boolean): LiveLine
 }
 
 /** Redraw interval of the elapsed time, ms. */
-export const REDRAW_MS = 1_000
+const REDRAW_MS = 1_000
 
 /** Shows the elapsed time while `work` runs. */
 export async function during<T>(live: LiveLine, what: string, work: () => Promise<T>): Promise<T> {

@@ -1,5 +1,5 @@
 /** The correction of a wrong recovery phrase. It is possible while nothing depends on the present key. */
-import { readRecords } from '@cairn/backup/internal'
+import { readRecords } from '@cairn/backup'
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { isPersonal, KEYS_BUCKET } from '@cairn/core'

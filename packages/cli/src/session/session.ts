@@ -4,7 +4,7 @@
  */
 
 import { inspect } from 'node:util'
-import type { Context } from '@cairn/backup/internal'
+import type { Context } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { withSelection } from '../output/advice.ts'

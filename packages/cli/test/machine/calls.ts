@@ -3,7 +3,7 @@
 import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { readRecord, writeRecord } from '@cairn/backup/internal'
+import { readRecord, writeRecord } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { LOCAL_ROUTES, type StoredBackup } from '@cairn/gateway/local'
 import { test } from 'uvu'

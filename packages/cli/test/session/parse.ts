@@ -1,4 +1,4 @@
-import { parseDagPath } from '@cairn/backup/internal'
+import { parseDagPath } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import fc from 'fast-check'
 import { suite } from 'uvu'

@@ -1,5 +1,5 @@
 /** The stat cache takes only files of a certain age, for which a test cannot wait. */
-import { settlingTimeMs } from '@cairn/backup/internal'
+import { settlingTimeMs } from '@cairn/backup'
 import { inScope, type Scope } from './scope.ts'
 
 const MARGIN_MS = 1_000

@@ -2,7 +2,7 @@
 // limit: 180 s
 import { chown, link, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { titleAt } from '@cairn/backup/internal'
+import { titleAt } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -15,7 +15,7 @@ import {
 } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join, resolve } from 'node:path'
-import { titleAt } from '@cairn/backup/internal'
+import { titleAt } from '@cairn/backup'
 import { cidOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'

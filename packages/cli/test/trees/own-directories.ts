@@ -2,7 +2,7 @@
 // limit: 120 s
 import { link, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { titleAt } from '@cairn/backup/internal'
+import { titleAt } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -3,7 +3,7 @@
 // limit: 180 s
 import { chmod, chown, link, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { applyMetadata, METADATA_FILE } from '@cairn/backup/internal'
+import { applyMetadata, METADATA_FILE } from '@cairn/backup'
 import { getAttribute, setAttribute } from '@napi-rs/xattr'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

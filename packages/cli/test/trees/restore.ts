@@ -3,7 +3,7 @@
 import { execFile } from 'node:child_process'
 import { chmod, link, mkdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { METADATA_FILE } from '@cairn/backup/internal'
+import { METADATA_FILE } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

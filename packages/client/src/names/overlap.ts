@@ -60,7 +60,7 @@ export async function contentOverlap(
 }
 
 /** @throws CairnError NO_PROVIDER, BAD_DAG */
-export async function overlapOf(
+async function overlapOf(
   fetchBlock: FetchBlock,
   { before, newCid }: { before: CID; newCid: CID },
   signal?: AbortSignal | undefined

@@ -9,7 +9,7 @@ import { wait } from '../nodes/wait.ts'
 import type { Upload } from './state.ts'
 
 /** How long an upload retries unreachable nodes, ms: more than a restart takes. */
-export const FAILOVER_MS = 30_000
+const FAILOVER_MS = 30_000
 /** Initial delay between rounds over all nodes, ms. It doubles each time. */
 const ROUND_MS = 250
 const ROUND_MS_MAX = 4_000

@@ -22,7 +22,7 @@ import { readingsOf } from './policy-readings.ts'
 import { objectOf, parseTemplate, quoted, refusePolicy, textsOf } from './policy-syntax.ts'
 
 /** Size limit of a policy, characters. The settings of a bucket share 16,000 bytes. */
-export const POLICY_LENGTH_MAX = 12_000
+const POLICY_LENGTH_MAX = 12_000
 export const ARN = 'arn:aws:s3:::'
 const USER_ARN = /^arn:aws:iam::[^:]*:user\//
 const FIELDS = ['Sid', 'Effect', 'Action', 'NotAction', 'Resource', 'NotResource', 'Condition']

@@ -3,7 +3,7 @@ import { type FormOptions, readForm } from '../http/form.ts'
 import { S3Error } from './errors.ts'
 
 /** Limit on the names and values of all fields, bytes. S3's own limit. */
-export const FIELDS_BYTES_MAX = 20 * 1024
+const FIELDS_BYTES_MAX = 20 * 1024
 const FIELDS_MAX = 200
 /** Limit on the bytes before and after the file. Far above the fields, because the parser reads ahead. */
 const FRAMING_BYTES_MAX = 1024 * 1024

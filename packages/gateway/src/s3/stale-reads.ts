@@ -5,7 +5,7 @@
 import { CairnError } from '@cairn/core'
 import type { S3Backend } from './request.ts'
 
-export const STALE_HEADER = 'x-cairn-stale'
+const STALE_HEADER = 'x-cairn-stale'
 
 export function withStaleReads(
   s3: S3Backend,

@@ -18,7 +18,7 @@ import { queryValue } from './address.ts'
 import { S3Error } from './errors.ts'
 import type { S3Request } from './request.ts'
 
-export const VERSION_HEADER = 'x-amz-version-id'
+const VERSION_HEADER = 'x-amz-version-id'
 export const MARKER_HEADER = 'x-amz-delete-marker'
 
 /** Ids per call of `randomBytes`, which has a high fixed cost. A bulk delete needs a thousand. */

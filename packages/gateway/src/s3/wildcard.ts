@@ -1,7 +1,7 @@
 /** Wildcard matching without recursion, in at most pattern length × text length steps. */
 
-export const ANY_TEXT = Symbol('*')
-export const ANY_CHARACTER = Symbol('?')
+const ANY_TEXT = Symbol('*')
+const ANY_CHARACTER = Symbol('?')
 
 /** Wildcards, and characters that stand for themselves. */
 export type Pattern = readonly (string | typeof ANY_TEXT | typeof ANY_CHARACTER)[]

@@ -26,7 +26,7 @@ import { find } from './resolve-path.ts'
 import { respond } from './respond.ts'
 import { createShareLinks, type ShareLinks } from './share-links.ts'
 
-export const FILES_PORT = 7_490
+const FILES_PORT = 7_490
 
 /** Anyone who can reach the server can read content whose CID they know. Names need a token. */
 export interface ServeFilesOptions extends ListenOptions {

@@ -1,3 +1,4 @@
+// limit: 120 s
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { eventually, type Nodes, openNodes, uploadJournalsOf } from '../support/nodes.ts'

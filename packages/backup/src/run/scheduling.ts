@@ -1,0 +1,91 @@
+/** Creation or change of a schedule, with a preview of what its runs will leave out. */
+import { stat } from 'node:fs/promises'
+import { CairnError, safe } from '@cairn/core'
+import type { Context } from '../api/context.ts'
+import { selectFiles } from '../files/file-selection.ts'
+import { checkNotOwn } from '../files/own-directories.ts'
+import { type Sources, sourcesOf, walkSources } from '../files/sources.ts'
+import { firstRunMs, type Schedule, writeRecord } from '../policy/schedules.ts'
+import { type BackupSettings, settingsOfArgs } from '../policy/settings.ts'
+import { machineTimeZone } from '../policy/time-zone.ts'
+import { backupRef, readBackupRecord } from '../states/record.ts'
+import { statesOf } from '../states/states.ts'
+import { mayGainHiddenFiles } from './plan.ts'
+
+/** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
+const PREVIEW_ENTRIES_MAX = 10_000
+
+interface ScheduleRequest extends Pick<Schedule, 'name' | 'everyMs' | 'before' | 'after' | 'ping' | 'args'> {
+  /** Absolute paths, or the words of a command. */
+  paths: string[]
+  isCommand: boolean
+  /** The time of day. */
+  minutes: number | undefined
+  /** Its zone. By default that of the backup, or else of this machine. */
+  timeZone: string | undefined
+  /** Whether the node runs. Otherwise the settings that the backup remembers are unknown. */
+  isRunning: boolean
+  /** Called before anything is written. */
+  prepareEncryption(choice: { encrypt: boolean | undefined; isNew: boolean }): Promise<void>
+}
+
+interface SavedSchedule {
+  schedule: Schedule
+  /** Those of its next run. */
+  settings: BackupSettings
+  /** The first hidden entries that a run leaves out. */
+  hidden: string[]
+  hasStates: boolean
+  /** The time until its first run. */
+  waitMs: number
+}
+
+export async function saveSchedule(
+  context: Context,
+  { isCommand, minutes, timeZone, isRunning, prepareEncryption, ...fields }: ScheduleRequest
+): Promise<SavedSchedule> {
+  const { home, reporter, signal } = context
+  const { name, paths, before, args } = fields
+  // The command before the backup may create its folder, such as a snapshot.
+  const sources = isCommand || before !== undefined ? undefined : await checkedSources(paths, home)
+  const ref = isRunning ? await backupRef(await context.client(), name, signal) : undefined
+  const encrypt = args.includes('--no-encrypt') ? false : args.includes('--encrypt') || undefined
+  await prepareEncryption({ encrypt, isNew: ref === undefined })
+  const remembered = (await readBackupRecord(ref?.metadata, await context.secret())).settings
+  const states = isRunning ? await statesOf(await context.client(), name, signal) : []
+  const hasHidden = await mayGainHiddenFiles(context, states, encrypt)
+  const settings = { hidden: hasHidden, ...remembered, ...settingsOfArgs(args) }
+  const hidden = await previewHidden(sources, settings, home).catch((error: unknown) => {
+    if (!CairnError.is(error)) throw error
+    reporter.warn(`${safe(error.message)}; the node must be able to read it`) // it may run as another user
+    return []
+  })
+  const at =
+    minutes === undefined
+      ? undefined
+      : { minutes, timeZone: timeZone ?? settings.timeZone ?? machineTimeZone() }
+  const schedule = { ...fields, path: paths[0] as string, at, createdMs: Date.now() }
+  await writeRecord(home, 'schedule', schedule)
+  const waitMs = firstRunMs(schedule) - schedule.createdMs
+  return { schedule, settings, hidden, hasStates: states.length > 0, waitMs }
+}
+
+async function checkedSources(paths: readonly string[], home: string): Promise<Sources> {
+  const sources = sourcesOf(paths)
+  for (const path of paths) await stat(path)
+  await checkNotOwn(sources, home)
+  return sources
+}
+
+/** The first hidden entries that a backup with these settings leaves out. */
+async function previewHidden(
+  sources: Sources | undefined,
+  settings: BackupSettings,
+  home: string
+): Promise<string[]> {
+  if (sources === undefined) return []
+  const selection = selectFiles({ ...settings, preserve: false }, { home, root: sources.root })
+  let entries = 0
+  for await (const _ of walkSources(sources, selection.how)) if (++entries >= PREVIEW_ENTRIES_MAX) break
+  return selection.skipped().hidden.paths
+}
