@@ -1,5 +1,5 @@
 /** A restore over an existing folder: it deletes the entries that its plan lists, or names the extra ones. */
-import type { Stats } from 'node:fs'
+import type { BigIntStats, Stats } from 'node:fs'
 import { lstat, rmdir, unlink, utimes } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import {
@@ -36,7 +36,7 @@ export async function writeExactly(
   failed: Obstacles
 ): Promise<Written & { deleted: number }> {
   const { target, replacedRules } = comparison
-  const beforeReplace = async (path: string, existing: Stats): Promise<void> => {
+  const beforeReplace = async (path: string, existing: Stats | BigIntStats): Promise<void> => {
     if (isModifiedSince(existing, plan.madeAtMs)) throw changedError(path)
     await replacedRules.record(path)
   }
@@ -53,8 +53,7 @@ export async function writeExactly(
   const changed = new Set<string>()
   for (const { path, stamp } of plan.deletions) {
     signal.throwIfAborted()
-    const check = async (onDisk: string): Promise<void> => {
-      const stats = await lstat(diskPath(onDisk), { bigint: true })
+    const check: Check = async (onDisk, stats) => {
       if (stamp !== (stats.isDirectory() ? undefined : stampOf(stats))) throw changedError(onDisk)
       if (stamp !== undefined) await replacedRules.record(onDisk)
     }
@@ -65,8 +64,7 @@ export async function writeExactly(
     reporter.emit({ type: 'deleted', path })
   }
   await syncPaths(changed)
-  const checkConflict = async (path: string): Promise<void> => {
-    const stats = await lstat(diskPath(path))
+  const checkConflict: Check = async (path, stats) => {
     if (!stats.isDirectory()) await beforeReplace(path, stats)
   }
   for (const path of conflicts) await removeEntry(path, failed, checkConflict)
@@ -82,22 +80,22 @@ const changedError = (path: string) =>
   })
 
 /** A time in the future is that of another clock, and a new link changes only the second of these times. */
-const isModifiedSince = ({ mtimeMs, ctimeMs }: Stats, sinceMs: number): boolean =>
-  [mtimeMs, ctimeMs].map(Math.floor).every((ms) => ms > sinceMs && ms <= Date.now())
+const isModifiedSince = ({ mtimeMs, ctimeMs }: Stats | BigIntStats, sinceMs: number): boolean =>
+  [mtimeMs, ctimeMs]
+    .map(Number)
+    .map(Math.floor)
+    .every((ms) => ms > sinceMs && ms <= Date.now())
 
-/**
- * Removes a file, a symlink or an empty folder, and leaves the mode and time of its parent as they are.
- * @param check rejects if the entry must stay
- */
-async function removeEntry(
-  path: string,
-  failed: Obstacles,
-  check: (path: string) => Promise<void>
-): Promise<boolean> {
+/** Rejects if the entry must stay. */
+type Check = (path: string, stats: BigIntStats) => Promise<void>
+
+/** Removes a file, a symlink or an empty folder, and leaves the mode and time of its parent as they are. */
+async function removeEntry(path: string, failed: Obstacles, check: Check): Promise<boolean> {
   const parent = dirname(path)
   try {
-    await check(path)
-    const [before, stats] = [await lstat(diskPath(parent)), await lstat(diskPath(path))]
+    const stats = await lstat(diskPath(path), { bigint: true })
+    await check(path, stats)
+    const before = await lstat(diskPath(parent))
     const mode = await unlockDirectory(parent, before)
     try {
       await (stats.isDirectory() ? rmdir : unlink)(diskPath(path))
