@@ -79,11 +79,11 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'sleep',
     'claims',
     'names',
+    'migrations',
     'locks',
     'fsck',
     'buckets',
     'access',
-    'migrations',
     'routes',
     'in-process'
   ],

@@ -14,9 +14,10 @@ import { eventually } from '../support/eventually.ts'
 import { clientOf, healed, kill, met, type Node, withNodes } from '../support/nodes.ts'
 
 const RELEASES = [
-  { commit: '0c7e2c9b', runs: 'cairn 0.5.0' },
-  // It lacks the handshake of today's private networks, and so never gossips its version.
-  { commit: '77e0b0e4', runs: 'an old release' }
+  { commit: '0c7e2c9b', runs: 'cairn 0.5.0', oldLog: 'speaks version 1002' },
+  // It lacks the handshake of today's private networks, and so never gossips its version. It takes the new
+  // node for one of 0.1.0, which lacked its own handshake.
+  { commit: '77e0b0e4', runs: 'an old release', oldLog: 'it runs cairn 0.1.0' }
 ]
 const WAIT_MS = 90_000
 
@@ -24,7 +25,7 @@ function logged({ name, events }: Node, text: string): Promise<true> {
   return eventually(`${name} logs ${text}`, WAIT_MS, () => JSON.stringify(events).includes(text) || undefined)
 }
 
-for (const { commit, runs } of RELEASES)
+for (const { commit, runs, oldLog } of RELEASES)
   test(
     `${commit}: its node is refused until it is upgraded too`,
     withNodes(async (world) => {
@@ -38,7 +39,7 @@ for (const { commit, runs } of RELEASES)
       await kill([other])
       const upgraded = await world.restart(other, {})
       await logged(upgraded, `it runs ${runs}, and this node works only with 0.6.0 and later. Stop all nodes`)
-      await logged(old, 'version 1002')
+      await logged(old, oldLog)
       assert.is((await clientOf([upgraded]).status()).alive, 1)
 
       await kill([old])

@@ -1,9 +1,9 @@
 /**
  * Merkle trees as in RFC 6962 section 2.1, for signing many items at once. Leaves and inner nodes are hashed
- * with different prefixes, so neither can pose as the other. A claim on ten thousand blocks, or a receipt for
- * a group commit, costs one Ed25519 operation plus a short inclusion proof per item.
+ * with different prefixes, so neither can pose as the other. A claim on ten thousand blocks costs one Ed25519
+ * operation plus a short inclusion proof per block.
  */
-import { concat, equalBytes } from './bytes.ts'
+import { equalBytes } from './bytes.ts'
 import { SHA256_BYTES } from './crypto.ts'
 import { leafHash, nodeHash, type Sha256 } from './merkle-hashes.ts'
 
@@ -86,26 +86,17 @@ interface Proof {
   leaf: Uint8Array
   index: number
   count: number
-  path: readonly Uint8Array[]
+  /** Its hashes are concatenated, as on the wire. */
+  path: Uint8Array
   root: Uint8Array
 }
 
-/** Whether `leaf` is number `index` of `count` leaves under `root`. Never throws, whatever a peer sent. */
-export function merkleVerify({ path, ...proof }: Proof, sha256: Sha256, known?: KnownNodes): boolean {
-  if (path.length > PATH_STEPS_MAX || path.some(({ length }) => length !== SHA256_BYTES)) return false
-  return verifyPacked({ ...proof, path: concat(path) }, sha256, known)
-}
-
 /**
- * The same for a packed path, whose hashes are concatenated as on the wire.
+ * Whether `leaf` is number `index` of `count` leaves under `root`. Never throws, whatever a peer sent.
  * With `known`, hashing stops at the first cached node, so n leaves cost 2n hashes instead of n log n. The
  * rest of the path is still compared with the cache, because it is forwarded to other members.
  */
-export function verifyPacked(
-  proof: Omit<Proof, 'path'> & { path: Uint8Array },
-  sha256: Sha256,
-  known?: KnownNodes
-): boolean {
+export function verifyPacked(proof: Proof, sha256: Sha256, known?: KnownNodes): boolean {
   const { leaf, index, count, path, root } = proof
   // The shifts below work on 32 bits, which larger counts would exceed.
   if (index >= count || count > LEVEL_NODES) return false

@@ -1,7 +1,6 @@
 /**
  * Receipts: a member's signed acknowledgement that blocks are durable on its disk. One signature over a
- * Merkle root covers a whole group commit. The sender can extract a receipt for any single block, which
- * anyone can verify offline.
+ * Merkle root covers a whole group commit. Anyone who has the list of its blocks can verify it offline.
  * The encoding is frozen: version 1 stays readable for ever, and a new version gets a new first byte.
  */
 import { type BlockKey, blockKeyCodec, type PeerId } from '../base/block.ts'
@@ -21,7 +20,7 @@ import {
 } from '../base/codec.ts'
 import { type Crypto, SHA256_BYTES, SIGNATURE_BYTES } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
-import { merklePath, merkleRoot, merkleTree, merkleVerify, PATH_STEPS_MAX } from '../base/merkle.ts'
+import { merkleRoot, merkleTree } from '../base/merkle.ts'
 import { NETWORK_ID_BYTES } from './claim.ts'
 
 const VERSION = 1
@@ -54,17 +53,6 @@ export interface ReceiptItem {
 export const receiptItemCodec = struct({ key: blockKeyCodec, claim: fixed(SHA256_BYTES) })
 const item = receiptItemCodec
 const itemList = list(item, RECEIPT_BLOCKS_MAX)
-
-const blockReceipt = struct({
-  statement,
-  signature: fixed(SIGNATURE_BYTES),
-  item,
-  index: varint,
-  path: list(fixed(SHA256_BYTES), PATH_STEPS_MAX)
-})
-
-/** A receipt for one block. Anybody who knows the holder's peer id can check it. */
-export type BlockReceipt = Decoded<typeof blockReceipt>
 
 const DOMAIN = toUtf8('cairn-receipt/1\0')
 
@@ -128,37 +116,4 @@ export function openReceipt(
   const listed = decode(itemList, items)
   if (listed.length === 0) throw new CairnError('BAD_MESSAGE', 'refused receipt: it lists no blocks')
   return { receipt: readReceipt(signed, { network, holder, items: listed }, crypto), items: listed }
-}
-
-/** Extracts the receipt for block `index` from a batch receipt. */
-export function cutReceipt(
-  full: Receipt,
-  items: readonly ReceiptItem[],
-  index: number,
-  sha256: Crypto['sha256']
-): BlockReceipt {
-  const path = merklePath(treeOf(items, sha256), index)
-  return { ...full, item: items[index] as ReceiptItem, index, path }
-}
-
-export function encodeBlockReceipt(value: BlockReceipt): Uint8Array {
-  return encode(blockReceipt, value)
-}
-
-/** Reads a receipt for one block and checks it offline. @throws CairnError BAD_MESSAGE */
-export function readBlockReceipt(bytes: Uint8Array, crypto: Pick<Crypto, 'sha256' | 'verify'>): BlockReceipt {
-  const value = decode(blockReceipt, bytes)
-  const { statement, index, path } = value
-  const proved = {
-    leaf: encode(item, value.item),
-    index,
-    count: statement.blocks,
-    path,
-    root: statement.root
-  }
-  const verified = statement.version === VERSION && merkleVerify(proved, crypto.sha256)
-  if (!verified || !crypto.verify(statement.holder, signedBytes(statement), value.signature)) {
-    throw new CairnError('BAD_MESSAGE', 'refused receipt: invalid signature or Merkle path')
-  }
-  return value
 }

@@ -1,11 +1,24 @@
 import { createHash } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { toHex, toUtf8 } from '../../src/base/bytes.ts'
-import { merklePath, merkleRoot, merkleTree, merkleVerify, PATH_STEPS_MAX } from '../../src/base/merkle.ts'
+import { concat, toHex, toUtf8 } from '../../src/base/bytes.ts'
+import {
+  type KnownNodes,
+  merklePath,
+  merkleRoot,
+  merkleTree,
+  PATH_STEPS_MAX,
+  verifyPacked
+} from '../../src/base/merkle.ts'
 import { sha256 } from '../support/data.ts'
 
 const leavesOf = (count: number) => Array.from({ length: count }, (_, i) => toUtf8(`leaf ${i}`))
+
+type Proof = Omit<Parameters<typeof verifyPacked>[0], 'path'> & { path: readonly Uint8Array[] }
+
+function merkleVerify({ path, ...proof }: Proof, hash: typeof sha256, known?: KnownNodes): boolean {
+  return verifyPacked({ ...proof, path: concat(path) }, hash, known)
+}
 
 /** A literal implementation of RFC 6962 section 2.1. */
 function naive(leaves: readonly Uint8Array[]): Buffer {

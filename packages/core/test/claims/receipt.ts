@@ -5,14 +5,11 @@ import {
   blockKey,
   CairnError,
   type Crypto,
-  cutReceipt,
   encode,
-  encodeBlockReceipt,
   encodeReceipt,
   list,
   openReceipt,
   type PeerId,
-  readBlockReceipt,
   readReceipt,
   receiptItemCodec,
   signReceipt
@@ -40,7 +37,7 @@ function items(count: number) {
 
 const receipts = suite('receipts')
 
-receipts('one signature covers a batch of any size and each of its blocks', () => {
+receipts('one signature covers a batch of any size', () => {
   const crypto = holder()
   for (const count of [1, 2, 3, 7, 8, 9, 64, 100]) {
     const all = items(count)
@@ -49,11 +46,7 @@ receipts('one signature covers a batch of any size and each of its blocks', () =
       { network: METADATA.network, holder: HOLDER, items: all },
       crypto
     )
-    all.forEach((item, index) => {
-      const alone = readBlockReceipt(encodeBlockReceipt(cutReceipt(full, all, index, sha256)), crypto)
-      assert.is(alone.item.key, item.key)
-      assert.is(alone.statement.timeMs, METADATA.timeMs)
-    })
+    assert.equal([full.statement.blocks, full.statement.timeMs], [count, METADATA.timeMs])
   }
 })
 
@@ -102,15 +95,15 @@ receipts('rejects a receipt for other blocks, or another order, holder or networ
   refused({ ...good, network: 'ff'.repeat(16) })
 })
 
-receipts('a block receipt with any byte changed is refused', () => {
+receipts('a receipt with any byte changed is refused', () => {
   const crypto = holder()
   const all = items(6)
-  const bytes = encodeBlockReceipt(cutReceipt(signReceipt(METADATA, all, crypto), all, 4, sha256))
+  const bytes = encodeReceipt(signReceipt(METADATA, all, crypto))
   for (let i = 0; i < bytes.length; i++) {
     const bad = bytes.slice()
     bad[i] = (bad[i] as number) ^ 1
     assert.throws(
-      () => readBlockReceipt(bad, crypto),
+      () => readReceipt(bad, { network: METADATA.network, holder: HOLDER, items: all }, crypto),
       (error: unknown) => CairnError.is(error, 'BAD_MESSAGE'),
       `byte ${i}`
     )

@@ -28,13 +28,13 @@ import { pinOf } from '../claims/pin-record.ts'
 import { createFiles } from '../files/files.ts'
 import { createPeerClocks, serveClock } from '../health/peer-clocks.ts'
 import { isAmongFriends } from '../home/network.ts'
+import { recordDefaultEncryption } from '../migrations/encryption-field.ts'
 import { replacedMsOf } from '../names/replacement-time.ts'
 import type { ClientUploads } from '../shell/direct-uploads.ts'
 import type { Shell } from '../shell/shell.ts'
 import { createBucketRefs, requireBucket } from './bucket-refs.ts'
 import { createCommitter } from './committer.ts'
 import { withLossChecks } from './damaged-base.ts'
-import { recordDefaultEncryption } from './encryption-field.ts'
 import { withDirectUploads } from './file-claims.ts'
 import { firstTree } from './first-tree.ts'
 import { createFlattener } from './flatten.ts'
@@ -105,7 +105,7 @@ export function createBuckets(
     withLossChecks(shell, ref, await trees.open(ref, signal))
 
   const { folded, foldAll } = startFolds(shell, bucketRefs, committer, (record) =>
-    recordDefaultEncryption(shell, bucketRefs, record)
+    recordDefaultEncryption(shell, bucketRefs.latest, record)
   )
 
   const create: MinCopiesParts['create'] = async (typed, options, minCopies) => {

@@ -35,7 +35,7 @@ import {
 import { proposeAt, readRefAt } from '../cluster/refs.ts'
 import { later } from '../cluster/state.ts'
 import { hash256 } from '../engine/hash.ts'
-import { feed, peerOf, runTo } from '../engine/simulation.ts'
+import { feed, peerOf } from '../engine/simulation.ts'
 import { addNode, type BlockGraph, leafOf, linksIn, markBlocks } from './block-graph.ts'
 import { onImpossibleCount } from './collector-world.ts'
 import { OF_WRITERS, type RefChaos } from './ref-chaos.ts'
@@ -295,11 +295,6 @@ export function latest({ signed, acknowledged }: RefChaos): RefRecord | undefine
     (best, one) => (best === undefined || claimSequence(one) > claimSequence(best) ? one : best),
     undefined
   )
-}
-
-/** Waits until every member's periodic check has ended its claims for abandoned updates. */
-export function checkHeld({ cluster }: RefChaos, _ledger: RefLedger): void {
-  runTo(cluster, cluster.nowMs + 2 * CHECK_MS)
 }
 
 /** Blocks that are still claimed although the latest record does not keep them. */

@@ -3,14 +3,14 @@
  * expiry, so one with a lifetime must get the field before then, even if nobody writes to it.
  */
 import { fieldOf, hasField, type RefRecord, withLeadingFields } from '@cairn/core'
+import type { RefRecordView } from '../api/refs.ts'
 import { type BucketGuardDeps, withDerivedFields } from '../names/bucket-guard.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { BucketRefs } from './bucket-refs.ts'
 
 /** Like any update, it starts the lifetime again. */
 export async function recordDefaultEncryption(
   shell: BucketGuardDeps & Pick<Shell, 'refs'>,
-  { latest }: Pick<BucketRefs, 'latest'>,
+  latest: (bucket: string) => Promise<Pick<RefRecordView, 'name' | 'sequence' | 'metadata'>>,
   record: RefRecord
 ): Promise<void> {
   if (record.lifetimeMs === 0 || hasField(record.metadata, 'defaultEncryption')) return
