@@ -55,8 +55,8 @@ async function untilStates(page: Page, count: number): Promise<void> {
 /** The browser that creates the phrase is unlocked by it. */
 async function createPhrase(page: Page): Promise<void> {
   await goTo(page, 'Access')
-  await button(page, 'Unlock').waitFor()
-  await button(page, 'Show the phrase').click()
+  await button(page, 'Unlock').click()
+  await button(page, 'I have no phrase yet').click()
   const phrase = dialog(page, 'Your recovery phrase')
   await phrase.waitFor()
   const words = await phrase.getByRole('listitem').allTextContents()
@@ -64,6 +64,7 @@ async function createPhrase(page: Page): Promise<void> {
   await phrase.getByLabel('First word').fill(`${words[0]}`)
   await phrase.getByLabel('Last word').fill(`${words.at(-1)}`)
   await finish(page, 'Your recovery phrase', 'Confirm')
+  await gone(dialog(page, 'Unlock encrypted files'))
   await button(page, 'Lock').waitFor()
 }
 

@@ -14,6 +14,7 @@ import {
   heading,
   inBrowser,
   link,
+  pickFile,
   region,
   remote,
   review,
@@ -55,8 +56,15 @@ async function lockAndSignOut(page: Page, other: Page, { client, node, url }: Se
   await other.goto(page.url())
   await link(other, 'diary.txt').click()
   await other.getByText('dear diary').waitFor()
+  await page.route('**/v1/upload-settings', (route) => route.fulfill({ status: 502, json: {} }))
+  await pickFile(page, () => button(page, 'Upload').click(), 'secret.txt', 'text')
+  await page.getByText('Uploading secret.txt failed.').waitFor()
+  await page.unrouteAll()
   await goTo(page, 'Access')
   await button(page, 'Lock').click()
+  await page.getByText('An earlier action has failed.').waitFor()
+  assert.not.match(await page.locator('body').ariaSnapshot(), 'secret.txt')
+  await button(page, 'Dismiss').click()
   await other.getByText('This is encrypted').waitFor()
   assert.not.match(await other.locator('body').ariaSnapshot(), 'diary')
 

@@ -26,10 +26,11 @@ export function builtPage(): Promise<readonly PageFile[]> {
 }
 
 const FOR_BROWSERS = ['--format=esm', '--platform=browser', '--jsx=automatic', '--jsx-import-source=preact']
-/** Leaves the zstd decoder out of a bundle, which loads it from this folder when it needs it. */
+/** Leaves the zstd decoder and the extras out of a bundle, which loads them from this folder on first use. */
 const forPage = (folder: string) => [
   ...FOR_BROWSERS,
   `--alias:fzstd=${folder}/zstd.js`,
+  `--alias:#extras=${folder}/extras.js`,
   `--external:${folder}/*`
 ]
 /** The codecs compute a URL of their WebAssembly files even if they receive them compiled. */

@@ -3,13 +3,13 @@ import { isPersonal } from '@cairn/core'
 import { Eye, Lock, Pencil } from 'lucide'
 import { Dialog, openDialog } from '../controls/dialog.tsx'
 import { type Action, ActionButton } from '../controls/menu.tsx'
+import { confirmPhrase, PhraseWords } from '../names/phrase.tsx'
 import { adoptPhrase, PhraseField, UNLOCK } from '../names/unlock.tsx'
 import { loadExtras } from '../state/load-extras.ts'
 import { isLocal, local } from '../state/local.ts'
 import { encryptionKey, node } from '../state/state.ts'
 import { runTask } from '../state/tasks.ts'
 import { lock } from '../state/unlock.ts'
-import { confirmPhrase, PhraseWords } from './phrase.tsx'
 
 const LOCK: Action = { label: 'Lock', icon: Lock, run: lock }
 const SHOW: Action = { label: 'Show the phrase', icon: Eye, run: () => runTask('Showing the phrase', show) }

@@ -3,10 +3,10 @@ import { CalendarClock } from 'lucide'
 import { useLoaded } from '../controls/action.tsx'
 import { confirmed } from '../controls/dialog.tsx'
 import { type Action, ActionButton } from '../controls/menu.tsx'
+import { confirmPhrase } from '../names/phrase.tsx'
 import { local } from '../state/local.ts'
 import { change } from '../state/machine.ts'
 import type { BackupPlan } from '../text/local-calls.ts'
-import { confirmPhrase } from './phrase.tsx'
 import { task } from './transfer.tsx'
 
 /** A replacement machine's nearly empty folder must not become the latest state by accident. */

@@ -12,6 +12,9 @@ import { IconButton } from './menu.tsx'
 const stack = signal<readonly { id: number; view: ComponentChildren; remove(): void }[]>([])
 const Remove = createContext(() => {})
 
+/** For a part of a dialog that ends it. */
+export const useClose = (): (() => void) => useContext(Remove)
+
 let nextId = 0
 
 /** Shows a view that renders a `Dialog`. Resolves when it has closed. */

@@ -2,8 +2,8 @@
 import { hideName } from '@cairn/blocks'
 import { counted, sized } from '@cairn/core'
 import { KeyRound, Lock } from 'lucide'
-import type { Fields } from '../controls/action.tsx'
-import { confirmed, Dialog, openDialog } from '../controls/dialog.tsx'
+import { type Fields, useAction } from '../controls/action.tsx'
+import { confirmed, Dialog, openDialog, useClose } from '../controls/dialog.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Empty } from '../controls/layout.tsx'
 import { ActionButton } from '../controls/menu.tsx'
@@ -14,6 +14,7 @@ import { encryptionKey, peers, token } from '../state/state.ts'
 import { notify } from '../state/tasks.ts'
 import { unlock } from '../state/unlock.ts'
 import { printable } from '../text/printable.ts'
+import { confirmPhrase } from './phrase.tsx'
 
 /** Any name would do. The node compares its ciphertext with that under its own key. */
 const SAMPLE = 'sample'
@@ -52,6 +53,25 @@ export function PhraseField() {
   )
 }
 
+/** A node that was started in a terminal has no phrase until somebody asks for one. */
+function NewPhrase() {
+  const { run, isBusy, status } = useAction()
+  const close = useClose()
+  const create = async (): Promise<void> => {
+    if (!(await confirmPhrase())) return
+    if (encryptionKey.value !== undefined) return close()
+    throw new Error('this computer has a phrase already. Open Cairn again to unlock without it')
+  }
+  return (
+    <>
+      <button type="button" disabled={isBusy} onClick={() => run(create)}>
+        I have no phrase yet
+      </button>
+      {status}
+    </>
+  )
+}
+
 function open(title: string): Promise<void> {
   return openDialog(
     <Dialog title={title} action="Unlock" submit={submit}>
@@ -64,8 +84,9 @@ function open(title: string): Promise<void> {
       )}
       <p class="soft small">
         The phrase is not sent to any node. On a machine that has the key, opening Cairn unlocks without it.
-        If you have no phrase yet, create one there, under Access.
+        {!isLocal.value && ' If you have no phrase yet, create one there, under Access.'}
       </p>
+      {isLocal.value && encryptionKey.value === undefined && <NewPhrase />}
       {!isSecureContext && (
         <p class="warn small">This page came over plain HTTP. Use it only on a trusted network.</p>
       )}

@@ -33,7 +33,7 @@ import {
   signInError
 } from './state.ts'
 import { forgetSummary } from './summary.ts'
-import { dismissDone, runTask } from './tasks.ts'
+import { concealFinished, dismissDone, runTask } from './tasks.ts'
 import { followLock, forgetStoredKey, lock, unlock, unlockIfRemembered } from './unlock.ts'
 
 /** Storage key of the token. Storage is scoped to the node's address and port. */
@@ -98,7 +98,7 @@ function discardPlaintext(): void {
   activity.value = []
   scheduleStates.value = undefined
   forgetSummary()
-  dismissDone()
+  concealFinished()
   restartPolling()
 }
 

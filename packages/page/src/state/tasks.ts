@@ -44,6 +44,14 @@ export function dismissDone(): void {
   tasks.value = tasks.value.filter(({ state }) => state !== 'done')
 }
 
+/** After a lock, no notification may name a file. The user still learns that something has failed. */
+export function concealFinished(): void {
+  const failed = tasks.value.find(({ state }) => state === 'failed')
+  tasks.value = tasks.value.filter(({ state }) => state === 'running')
+  if (failed !== undefined)
+    tasks.value = [...tasks.value, { id: failed.id, state: 'failed', text: 'An earlier action has failed.' }]
+}
+
 /** This page does the work, so the browser asks before it is closed or reloaded. */
 export async function whileOpen<T>(work: () => Promise<T>): Promise<T> {
   const ask = (event: Event): void => event.preventDefault()
