@@ -5,13 +5,14 @@
 // limit: 400 s
 // release only
 // beside others
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { assertConsistent } from '../../packages/node/test/support/fsck.ts'
 import { checkOut } from '../support/earlier.ts'
 import { eventually } from '../support/eventually.ts'
-import { clientOf, healed, kill, met, type Node, withNodes } from '../support/nodes.ts'
+import { cairn, clientOf, healed, kill, met, type Node, withNodes } from '../support/nodes.ts'
 
 const RELEASES = [
   { commit: '0c7e2c9b', runs: 'cairn 0.5.0', oldLog: 'speaks version 1002' },
@@ -35,7 +36,11 @@ for (const { commit, runs, oldLog } of RELEASES)
         Node,
         Node
       ]
-      await clientOf([old]).bucket('notes').put('early', 'early')
+      // Today's client refuses these nodes too.
+      const file = join(world.folder, 'file')
+      await writeFile(file, 'early')
+      const put = await cairn(['--home', old.home, 'put', file, '--name', 'notes'], earlier)
+      assert.is(put.exit, 0, put.stderr)
       await kill([other])
       const upgraded = await world.restart(other, {})
       await logged(upgraded, `it runs ${runs}, and this node works only with 0.6.0 and later. Stop all nodes`)
@@ -46,7 +51,7 @@ for (const { commit, runs, oldLog } of RELEASES)
       const nodes = [upgraded, await world.restart(old, {})]
       await met(nodes)
       for (const node of nodes)
-        assert.is(await (await clientOf([node]).bucket('notes').get('early'))?.text(), 'early', node.name)
+        assert.is(await (await clientOf([node]).get('notes')).text(), 'early', node.name)
       await healed(nodes, WAIT_MS)
       await assertConsistent(clientOf([upgraded]))
     })
