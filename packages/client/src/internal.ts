@@ -1,4 +1,4 @@
-/** Exports for Cairn's own packages, scripts and tests. They may change in any release. Browser-safe. */
+/** Exports for Cairn's own packages, scripts and tests. They may change in any version. Browser-safe. */
 
 export { clientOver } from './client.ts'
 export { changeCopies } from './copies.ts'

@@ -1,4 +1,4 @@
-/** The events of a running backup or restore. Later releases may add types. */
+/** The events of a running backup or restore. Later Cairn versions may add types. */
 import type { Pin } from '@cairn/client'
 import type { RetentionRules } from './options.ts'
 import type { SavedState } from './results.ts'

@@ -1,6 +1,6 @@
 /**
  * Earlier states of a backup, read as one tree in which the newest version of each path wins. It yields
- * their entries for a new state, except for Cairn's own directories, which earlier releases stored.
+ * their entries for a new state, except for Cairn's own directories, which earlier Cairn versions stored.
  */
 import {
   CODECS,

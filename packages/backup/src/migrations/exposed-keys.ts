@@ -1,4 +1,4 @@
-/** Warning for earlier states with the keys of a data directory, which releases up to 0.5.1 stored. */
+/** Warning for earlier states with the keys of a data directory, which Cairn versions up to 0.5.1 stored. */
 import { realpath } from 'node:fs/promises'
 import { type GetBlock, resolvePath } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'

@@ -167,7 +167,8 @@ export async function listStates(context: Context, name: string) {
   const details = await detailsOf(context, name, states, ref)
   if (states.some(({ lost }) => lost)) details.warnings.push(lostText(name))
   const { sources = [] } = await readBackupRecord(ref?.metadata, await context.secret())
-  // Old releases recorded no single path, and then the likely one is the folder above the data directory.
+  // Old Cairn versions recorded no single path, and then the likely one is the folder above the data
+  // directory.
   return { states, details, folder: sources.length > 0 ? commonParent(sources) : dirname(home) }
 }
 

@@ -72,7 +72,9 @@ export async function makeWay(
   return pruned
 }
 
-/** A state of an earlier release may lack anything, but a full quota must not block its backup for good. */
+/**
+ * A state of an earlier Cairn version may lack anything, but a full quota must not block its backup for good.
+ */
 function needed({ all }: Predecessors): string[] {
   const undescribed = all.findIndex(
     ({ description, state }) => state !== undefined && description === undefined

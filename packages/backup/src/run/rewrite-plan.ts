@@ -74,7 +74,8 @@ export function latestTree({ trees }: StoredBackup): Tree | undefined {
 
 /** Resolves the patterns for each tree of the backup. */
 export async function purgesOf(context: Context, backup: StoredBackup, patterns: readonly string[]) {
-  // Old releases recorded no single path, and then the likely one is the folder above the data directory.
+  // Old Cairn versions recorded no single path, and then the likely one is the folder above the data
+  // directory.
   const folderOf = async (tree: Tree | undefined): Promise<string> =>
     (tree && (await originOf(context, backup.name, tree))?.folder) ?? dirname(context.home)
   const latest = await folderOf(latestTree(backup))

@@ -26,7 +26,7 @@ type Path = readonly string[]
 type IgnoreRules = NonNullable<WalkPathOptions['ignores']>
 
 export interface Coverage {
-  /** Undefined for a state of an earlier release. */
+  /** Undefined for a state of an earlier Cairn version. */
   readonly description: StateDescription | undefined
   /** The settings of the backup today. */
   readonly settings: BackupSettings

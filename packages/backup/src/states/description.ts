@@ -1,7 +1,7 @@
 /**
  * The description of a backup state: its paths, its file selection, and what it lacks. It is stored in the
  * block of the state's top folder, so it is encrypted, copied, locked and removed with the state, and needs
- * no quorum. A state of a single file or stream has none, and neither has one of an earlier release.
+ * no quorum. A state of a single file or stream has none, and neither has one of an earlier Cairn version.
  * The format is in docs/internals/on-disk-format.md.
  */
 import { join } from 'node:path'

@@ -8,7 +8,7 @@ import { type Block, CODECS, cidOf } from '../dag/cid.ts'
 import { decodeNode, eachField, encodeNode, Fields, type Link, utf8 } from '../dag/dag-pb.ts'
 
 const [TYPE_FIELD, DATA_FIELD, DIRECTORY_TYPE] = [1, 2, 1] as const
-/** A field that neither UnixFS nor a bucket node uses, and that earlier releases skip. */
+/** A field that neither UnixFS nor a bucket node uses, and that earlier Cairn versions skip. */
 const HEADERS_FIELD = 14
 /** The headers of an object that say how to read its bytes. */
 export const LINK_HEADERS = ['content-type', 'content-encoding', 'content-language', 'content-disposition']

@@ -1,4 +1,4 @@
-/** Texts of `cairn key adopt`. Only nodes of release 0.1.0 left no key in their public network. */
+/** Texts of `cairn key adopt`. Only nodes of Cairn 0.1.0 left no key in their public network. */
 
 export const ADOPT_SUMMARY = 'copy the names and pins of a node that was lost under version 0.1.0'
 

@@ -1,4 +1,4 @@
-/** The oldest release whose nodes this client can use. */
+/** The oldest Cairn version whose nodes this client can use. */
 import { CairnError } from '@cairn/core'
 
 const OLDEST = '0.6.0'

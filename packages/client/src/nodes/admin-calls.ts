@@ -17,7 +17,7 @@ export interface AdminCalls {
   clockProblem(options?: Signalled): Promise<ClockProblem | undefined>
   /**
    * A time that most of the nodes' clocks have reached, ms since 1970. Undefined if the network has several
-   * nodes and only one answers. @throws CairnError NOT_FOUND from a node of the previous release
+   * nodes and only one answers. @throws CairnError NOT_FOUND from a node of the previous Cairn version
    */
   confirmedTime(options?: Signalled): Promise<number | undefined>
   /** The disk space and upload bandwidth that the first node provides to others, and their limits. */

@@ -5,7 +5,7 @@
  * little, and deletions need several clocks.
  */
 
-/** 2025-01-01, which precedes every release, in ms since 1970. */
+/** 2025-01-01, which precedes every Cairn version, in ms since 1970. */
 export const EARLIEST_TIME_MS = 1_735_689_600_000
 /** A clock may be this far behind another, ms. S3 tolerates as much in signatures. */
 export const CLOCK_TOLERANCE_MS = 15 * 60_000

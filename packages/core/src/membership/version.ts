@@ -1,10 +1,10 @@
 /**
- * The version that a node gossips, such as `1.2.3+f4`: its release, and then build metadata. It decides which
+ * The version that a node gossips, such as `1.2.3+f4`: its number, and then build metadata. It decides which
  * peers are refused, and whether a node can compare fingerprint sums.
  */
 
 /**
- * The oldest release whose nodes may run beside this one. Code that serves only that release names this
+ * The oldest Cairn version whose nodes may run beside this one. Code that serves only that version names this
  * constant in a comment, and is deleted when the constant is raised.
  */
 export const OLDEST_RELEASE = '0.6.0'

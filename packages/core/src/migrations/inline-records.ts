@@ -1,6 +1,6 @@
 /**
- * Inline records, which releases before 0.4.0 proposed together with their blocks, and which a data directory
- * may still hold undecided. A vote for one implies only that its blocks are durable in that voter's
+ * Inline records, which Cairn versions before 0.4.0 proposed together with their blocks, and which a data
+ * directory may still hold undecided. A vote for one implies only that its blocks are durable in that voter's
  * write-ahead log. Whoever finishes it must therefore store its blocks first.
  */
 

@@ -1,6 +1,6 @@
 /**
  * Storage of the records in a listing of a sibling's refs. Anti-entropy brings them too, but takes some
- * rounds, and needs a peer that knows of the sibling. A listing from any release has all current ones.
+ * rounds, and needs a peer that knows of the sibling. A listing from any Cairn version has all current ones.
  */
 import { toHex } from '../base/bytes.ts'
 import { CURRENT_ONLY, type RefMessage } from './messages.ts'

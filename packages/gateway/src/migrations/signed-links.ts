@@ -1,4 +1,4 @@
-/** Signed links of release 0.1.0. It signed only the root, so they open only a root that is a single file. */
+/** Signed links of Cairn 0.1.0. It signed only the root, so they open only a root that is a single file. */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 
 /** Undefined unless the token is a valid signature of this CID. */

@@ -1,7 +1,7 @@
 /**
- * Routes to the files of this machine. They serve only the web UI of the same release, so they are neither
- * in the API's description nor part of its promise. The guard requires local authority for all of them.
- * All are POST, so that browsers send their Origin and no file name appears in a URL.
+ * Routes to the files of this machine. They serve only the web UI of the same Cairn version, so they are
+ * neither in the API's description nor part of its promise. The guard requires local authority for all of
+ * them. All are POST, so that browsers send their Origin and no file name appears in a URL.
  */
 import { LIFETIME_MAX_MS, MEMBER_LIMITS } from '@cairn/core'
 import { flag, type NodeContext, routeBuilder, text } from '@cairn/node/routes'

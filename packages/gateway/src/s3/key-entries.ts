@@ -1,7 +1,8 @@
 /**
- * Storage format of S3 access keys in the credential store. A key with a limit that an earlier release does
- * not know is stored under an internal entry, which such a node neither reads nor lists, so it rejects the
- * key instead of ignoring the limit. A further kind of limit needs another entry prefix for the same reason.
+ * Storage format of S3 access keys in the credential store. A key with a limit that an earlier Cairn version
+ * does not know is stored under an internal entry, which such a node neither reads nor lists, so it rejects
+ * the key instead of ignoring the limit. A further kind of limit needs another entry prefix for the same
+ * reason.
  */
 import { CairnError } from '@cairn/core'
 import type { CairnNode, CredentialStore, GetOptions } from '@cairn/node'

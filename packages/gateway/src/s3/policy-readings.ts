@@ -1,5 +1,5 @@
 /**
- * The values of a request on which AWS, MinIO and earlier releases of Cairn disagree. A policy does not say
+ * The values of a request on which AWS, MinIO and earlier versions of Cairn disagree. A policy does not say
  * for which of them it was written, so it is evaluated with each value, and the strictest outcome counts.
  */
 import type { AccessRequest } from './evaluator.ts'

@@ -11,7 +11,7 @@ import { CREDENTIALS_MAX, type CredentialStore } from './credential-store.ts'
 
 /**
  * Prefix of the entries. A further scope can share it, because a node grants nothing for one that it does not
- * know. A field that narrows a scope needs another prefix, where earlier releases do not look.
+ * know. A field that narrows a scope needs another prefix, where earlier Cairn versions do not look.
  */
 const ENTRY = '\0token1\0'
 

@@ -1,7 +1,8 @@
 /**
- * The check of all claims, after an event that casts doubt on them: an upgrade from a release whose collector
- * could miscount, or an impossible reference count. It walks the names and claims again what they retain.
- * Until it has ended, this node deletes no block, and in a private network it holds those of the others too.
+ * The check of all claims, after an event that casts doubt on them: an upgrade from a Cairn version whose
+ * collector could miscount, or an impossible reference count. It walks the names and claims again what they
+ * retain. Until it has ended, this node deletes no block, and in a private network it holds those of the
+ * others too.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import { bool, ELECTORATE_MIN } from '@cairn/core'

@@ -61,7 +61,7 @@ interface Saved extends Pick<Losses, 'verifiedTokens' | 'walkedMs'> {
   latestLoss: string | undefined
   visits: [PeerId, number][]
   visitCount: number
-  /** Absent in the file of a release whose collector could miscount. */
+  /** Absent in the file of a Cairn version whose collector could miscount. */
   areClaimsChecked?: boolean
   hasLostBlocks?: boolean
 }

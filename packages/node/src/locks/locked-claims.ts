@@ -1,6 +1,6 @@
 /**
  * The claims of the user's locked states that have no pin. A claim group keeps the entry of such a state by
- * itself (`names/claim-groups.ts`). This file adds the entries that a thief or an earlier release has
+ * itself (`names/claim-groups.ts`). This file adds the entries that a thief or an earlier Cairn version has
  * dropped, and has them dropped when their locks end.
  */
 import { CairnError, isClaimGroupName, isPeerOnline } from '@cairn/core'

@@ -1,5 +1,5 @@
 /**
- * The field for a default encryption that release 0.6.0 has set. Only the record of a bucket outlasts its
+ * The field for a default encryption that Cairn 0.6.0 has set. Only the record of a bucket outlasts its
  * expiry, so one with a lifetime must get the field before then, even if nobody writes to it.
  */
 import { fieldOf, hasField, type RefRecord, withLeadingFields } from '@cairn/core'

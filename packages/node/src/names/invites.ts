@@ -46,7 +46,7 @@ export function createInvite(shell: InviteDeps, limits: InviteLimits = {}): stri
   // The invite of a network that anyone may join is only its address, which cannot expire.
   const { once = false, lifetimeMs = network.open ? Infinity : LIFETIME_MS } = limits
   const isLimited = once || lifetimeMs !== Infinity
-  // This form has the founding secret, and every release understands it.
+  // This form has the founding secret, and every Cairn version understands it.
   const isPlain = network.open || (!network.personal && privateNetwork?.gatekeeper.isRotated() !== true)
   if (isPlain && !isLimited) return formatInvite(addresses, network)
   const [current] = privateNetworkOf(shell).gatekeeper.secrets(network.secret as string)

@@ -1,6 +1,6 @@
 /**
  * Backup states as members of claim groups. A new state joins its backup's group at once. A periodic review
- * converts the states that have claims of their own: those of older releases, and those saved without a
+ * converts the states that have claims of their own: those of older Cairn versions, and those saved without a
  * quorum. Each step is safe to interrupt: the group claims, then the pin joins, then its own claims end.
  */
 

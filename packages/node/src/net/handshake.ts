@@ -50,7 +50,7 @@ export interface HandshakeContext {
   credentials: Credentials
   /** This node's addresses, without `/p2p`. */
   addresses: string[]
-  /** Set if the peer's gossip has shown a release that is too old. */
+  /** Set if the peer's gossip has shown a Cairn version that is too old. */
   outdated?: CairnError | undefined
   signal: AbortSignal
 }

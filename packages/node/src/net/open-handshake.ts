@@ -1,7 +1,7 @@
 /**
- * Handshake of open networks, `/cairn/hello/1`, which checks only the network's id. Every release has it, so
- * it also explains why two nodes share no other handshake: their networks differ, or the peer is too old.
- * The nonces and proofs are part of the wire format, but are not read.
+ * Handshake of open networks, `/cairn/hello/1`, which checks only the network's id. Every Cairn version has
+ * it, so it also explains why two nodes share no other handshake: their networks differ, or the peer is too
+ * old. The nonces and proofs are part of the wire format, but are not read.
  *
  *     dialler   opening   { role, network?, nonce }
  *     listener  challenge { network, open, nonce, proof? }  or a refusal

@@ -136,7 +136,9 @@ export interface LinkState extends LinkOptions {
   /** Handshakes started by either side, at most one per connection. */
   handshakes: WeakMap<Connection, Promise<Admitted>>
   refusals: Lru<PeerId, CairnError>
-  /** Peers whose gossip has shown an old release. Their next handshake is refused, which tells them why. */
+  /**
+   * Peers whose gossip has shown an old Cairn version. Their next handshake is refused, which tells them why.
+   */
   outdated: Lru<PeerId, CairnError>
   unadmitted: Map<Connection, () => void>
   hostLimit: HostLimit

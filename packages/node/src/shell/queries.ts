@@ -86,7 +86,7 @@ export interface RpcQuery<Request, Response> {
   workMs?: number
 }
 
-/** A node whose release does not know the query is in neither list. */
+/** A node whose Cairn version does not know the query is in neither list. */
 export interface QueryResult<T> {
   answers: Map<PeerId, T>
   /** The nodes whose call failed or timed out. */

@@ -102,8 +102,8 @@ type StoredState = CatalogState & { summaries?: number }
 
 /**
  * The version of the entries that are derived from the rows, which every batch records in the state. An
- * earlier release records its own, and so reveals that it has left them outdated. Version 1 has only the
- * saved `sorted` summaries.
+ * earlier Cairn version records its own, and so reveals that it has left them outdated. Version 1 has only
+ * the saved `sorted` summaries.
  */
 const SUMMARIES_VERSION = 3
 /** Lookups of up to this many rows take about 50 µs and run synchronously. */

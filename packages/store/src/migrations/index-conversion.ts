@@ -1,7 +1,7 @@
 /**
- * Background conversion of the slot index (`catalog/slot-index.ts`): after an earlier release has written the
- * store, or when the secret of the sums changes. Until a slot is converted, its summary is read from its
- * rows.
+ * Background conversion of the slot index (`catalog/slot-index.ts`): after an earlier Cairn version has
+ * written the store, or when the secret of the sums changes. Until a slot is converted, its summary is read
+ * from its rows.
  */
 import type { CairnError } from '@cairn/core'
 import type { Writer } from '../blocks/writer.ts'

@@ -17,7 +17,7 @@ import { isAbandonedState } from './set-back.ts'
 
 /** Rivals kept per ref: one for each of several concurrent writers. */
 export const RIVALS_MAX = 6
-/** Records of an entry in a message or on disk. Every release decodes this many. */
+/** Records of an entry in a message or on disk. Every Cairn version decodes this many. */
 const RECORDS_MAX = 10
 /** Forks kept per ref. They share the encoding with the rivals, which last only moments. */
 const FORKS_MAX = RECORDS_MAX - 1

@@ -4,7 +4,7 @@
  * resolved forks. Everything else is as in a first record.
  *
  * The signer applies this to a draft. It cannot be part of `draftRef`, because a client with its own key
- * verifies a draft by repeating it, and the node and the client may be of different releases.
+ * verifies a draft by repeating it, and the node and the client may be of different Cairn versions.
  */
 import { DEFAULT_EARLIER_STATES, type RefWant } from './draft.ts'
 import { LINEAGE_PREFIX, metadataAfter } from './promotion.ts'
