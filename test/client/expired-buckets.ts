@@ -50,7 +50,7 @@ test('no first write to an expired bucket that encrypted stores plaintext', asyn
   }
 })
 
-test('a bucket with a lifetime gets the mark of its default encryption without a write', async () => {
+test('a bucket with a lifetime gets the field of its default encryption without a write', async () => {
   const node = await createNode({ home: ':memory:', create: { open: false, replicas: 1 } })
   const { buckets, client, refs } = node
   try {
@@ -59,9 +59,9 @@ test('a bucket with a lifetime gets the mark of its default encryption without a
     // As release 0.6.0 has left it.
     const { 'bucket.sse': _, ...metadata } = (await client.refs.get('old')).metadata
     await refs.set('old', { root: 'same', metadata, lifetimeMs: 3_600_000 }, node.network.owner)
-    const isGuardedBucket = async () => '' in (await client.refs.get('old')).metadata
-    assert.not.ok(await isGuardedBucket())
-    await until(isGuardedBucket)
+    const hasField = async () => 'bucket.sse' in (await client.refs.get('old')).metadata
+    assert.not.ok(await hasField())
+    await until(hasField)
     await client.refs.set('old', 'same', { lifetimeMs: 1_000 })
     await until(async () => (await buckets.list()).length === 0)
     await buckets.create('old')
