@@ -78,13 +78,14 @@ export class Oracle {
    * @param promised the copies that the acknowledgement stands for
    * @param side tells apart the two sides of a split
    */
-  acknowledge(target: string, version: Version, promised: number, { side = false } = {}): void {
+  acknowledge(target: string, version: Version, promised: number, { side = false, isAlone = false } = {}) {
     this.historyOf(target).confirm(version)
     this.#split?.set(sideOf(target, side), version)
     this.checkUpload(target, version, promised)
     // The root of a bucket is not known here, so only a folder is known to be whole.
     const isWhole = promised === this.historyOf(target).replicas && version.content?.root !== undefined
-    if (isWhole && this.#split === undefined) this.historyOf(target).recordReplicated()
+    // A node that is cut off has the only record of a name that it creates, whatever copies were asked for.
+    if (isWhole && !isAlone && this.#split === undefined) this.historyOf(target).recordReplicated()
   }
 
   /**

@@ -80,11 +80,11 @@ async function storeShare(run: Run, host: Host, count: number): Promise<string> 
  */
 export async function makeSpaceIfAdvised(run: Run, host: Host): Promise<void> {
   const { sim, network, oracle } = run
-  if (oracle.ballast.length === 0 || network.fullPercent! < HEADROOM_FROM_PERCENT) return
+  if (oracle.ballast.length === 0) return
   let isAdvised = false
   await sim.until(`${host.name} says HEALTHY, or asks for space`, async () => {
     const { verdict, reason } = await host.api<NodeStatus>('/v1/status')
-    isAdvised = reason.includes('is kept for new data')
+    isAdvised = reason.includes('is kept for new data') && reachesHeadroom(run)
     return isAdvised || verdict === 'healthy'
   })
   if (!isAdvised) return
@@ -92,6 +92,16 @@ export async function makeSpaceIfAdvised(run: Run, host: Host): Promise<void> {
   for (const owner of network.kind === 'friends' ? membersOf(run) : [host])
     await owner.cairn(`rm ${ballastNameOf(run, owner)} --yes --permanent`, { exit: [0, EXIT.notFound] })
   await collectEverywhere(run)
+}
+
+/** Placement is uneven, so one disk can get there although the average is lower. Fourth copies do not count. */
+function reachesHeadroom({ sim, network, oracle }: Run): boolean {
+  if (network.fullPercent! >= HEADROOM_FROM_PERCENT) return true
+  const census = takeCensus(sim.hosts.filter(({ isRunning }) => isRunning))
+  const stores = oracle.ballast.flatMap(census.blocksOf).map(census.storesWith)
+  const copies = Map.groupBy(stores.filter(({ length }) => length <= network.replicas).flat(), (name) => name)
+  const limitBytes = (DISK.bytes * HEADROOM_FROM_PERCENT) / 100 - DISK.reservedBytes
+  return [...copies.values()].some(({ length }) => (length + 1) * FILE_BYTES >= limitBytes)
 }
 
 /** On nearly full disks, copies still move from stand-ins to their holders after the status is HEALTHY. */

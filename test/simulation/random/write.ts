@@ -45,7 +45,10 @@ export async function write(
   if (promised === undefined && content !== undefined && mustSucceed(run))
     throw new Violation('a sound network is available', `${target} could not be written`)
   if (promised !== undefined)
-    run.oracle.acknowledge(target, version, promised, { side: host === run.splitOff })
+    run.oracle.acknowledge(target, version, promised, {
+      side: host === run.splitOff,
+      isAlone: host.machine.line.isCut
+    })
 }
 
 /** Runs a command that removes a name or an object. Resolves to its output if it succeeds. */
