@@ -9,7 +9,7 @@ import type { Context } from '../api/context.ts'
 import type { StateDescription } from '../states/description.ts'
 import { descriptionOf } from '../states/descriptions.ts'
 import { type BackupState, latestState, savedMsOf } from '../states/states.ts'
-import { doubtAbout } from './unlisted-states.ts'
+import { listingFailure } from './unlisted-states.ts'
 
 export interface Predecessor {
   root: BackupState['root']
@@ -50,7 +50,7 @@ export async function predecessorsOf(
     if (state !== undefined && description?.hasLastVersions === true) break
   }
   const wasInDoubt = all.find(({ state }) => state !== undefined)?.description?.hasLastVersions === false
-  return { all, failure: failure ?? (await doubtAbout(context, { name, states, wasInDoubt })) }
+  return { all, failure: failure ?? (await listingFailure(context, { name, states, wasInDoubt })) }
 }
 
 function candidates(

@@ -20,7 +20,7 @@ export interface Listing {
 }
 
 /** Undefined if the listing has every state on which a run must build. */
-export async function doubtAbout(context: Context, listing: Listing): Promise<CairnError | undefined> {
+export async function listingFailure(context: Context, listing: Listing): Promise<CairnError | undefined> {
   const client = await context.client()
   if (!hasOneOwner((await client.node()).network)) return undefined
   const offline = (await client.peers()).filter(({ state }) => state === 'dead' || state === 'suspect')
