@@ -9,10 +9,9 @@ import { sampleOf } from '../support/campaign.ts'
 import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
-const SEEDS = sampleOf(
-  [16, 27],
-  Array.from({ length: 30 }, (_, i) => i + 1)
-)
+/** These have found faults that depend on where a record or a root is placed. */
+const REGRESSIONS = [23_083, 23_090, 23_129]
+const SEEDS = sampleOf([16, 27], [...Array.from({ length: 30 }, (_, i) => i + 1), ...REGRESSIONS])
 
 const runs = suite('random runs')
 

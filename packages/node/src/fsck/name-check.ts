@@ -10,6 +10,7 @@ import {
   NO_LOST_BLOCKS,
   type Reach,
   type RefRecord,
+  sleepingStoringMembers,
   toHex,
   toUtf8,
   withLostBlock
@@ -146,8 +147,18 @@ async function checkTrees(
   const summary = [...lost].reduce(withLostBlock, NO_LOST_BLOCKS)
   if (outcome.lostIn !== undefined && areLossesAccepted(record, summary))
     return { ...outcome, lostIn: undefined }
+  if (outcome.lostIn !== undefined && mayBeOutdated(shell, name)) {
+    result.gap ??= `the latest record of ${titleOf(record.name)} may be on nodes that are asleep`
+    return { ...outcome, lostIn: undefined }
+  }
   result.lostBlocks += newlyLost
   return outcome
+}
+
+/** A former voter keeps a pin's old record, although the pin was removed since, or its losses accepted. */
+function mayBeOutdated({ claimer, core }: NameCheckDeps, { kind, state }: CheckedName): boolean {
+  const isUnconfirmed = kind === 'pin' && state === 'no-quorum'
+  return isUnconfirmed && claimer.shared && sleepingStoringMembers(core.holders).length > 0
 }
 
 /**
