@@ -53,6 +53,8 @@ export function clusterOf(shell: ClusterDeps): Cluster {
   const answering = new Set(members)
   const unresponsive: PeerId[] = []
   const gaps = new Map<PeerId, string>()
+  /** Why the latest objects of some buckets were missing from the last listing. */
+  let unreadLogs: readonly string[] = []
   const addGap = (peer: PeerId, why: string): void => {
     if (!gaps.has(peer)) gaps.set(peer, `${shell.nameOf(peer)} ${why}`)
   }
@@ -92,11 +94,13 @@ export function clusterOf(shell: ClusterDeps): Cluster {
       const { online, offline } = allPeers(shell)
       for (const peer of offline) addGap(peer, 'is offline')
       for (const peer of online) if (!members.has(peer)) addGap(peer, 'came online during the check')
-      return [...gaps.values()]
+      return [...gaps.values(), ...unreadLogs]
     },
     async listNames() {
       for (let attempt = 1; ; attempt++) {
-        const { names, responders } = await listRecords(shell, ({ owner }) => sharesClaims(shell, owner))
+        const listing = await listRecords(shell, ({ owner }) => sharesClaims(shell, owner))
+        const { names, responders } = listing
+        unreadLogs = listing.unfolded
         const silent = [...members].filter((peer) => !responders.includes(peer) && !gaps.has(peer))
         if (silent.length > 0 && attempt < LISTINGS_MAX) continue
         for (const peer of silent) addGap(peer, 'did not list its names')
