@@ -2,9 +2,8 @@
 /** Only migrations name a release, so that code for old peers and programs cannot accumulate unnoticed. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { filesBelow, none, textOf } from './tree.ts'
+import { filesBelow, none, PACKAGES, textOf } from './tree.ts'
 
-const CHECKED_PACKAGES = ['core', 'blocks', 'store', 'client', 'node', 'gateway', 'cli', 'simulator']
 /** It defines `OLDEST_RELEASE`. */
 const VERSION_FILE = 'packages/core/src/membership/version.ts'
 /** Not part of an IP address, nor the version of a libp2p protocol or of Prometheus's format. */
@@ -31,7 +30,7 @@ test('the check finds releases, but no addresses or protocol ids', () => {
 })
 
 test('only migrations and the version file name a release', () => {
-  const paths = CHECKED_PACKAGES.flatMap((name) => filesBelow(`packages/${name}/src`))
+  const paths = PACKAGES.flatMap((name) => filesBelow(`packages/${name}/src`))
   const found = paths
     .filter((path) => !mayNameRelease(path))
     .flatMap((path) =>

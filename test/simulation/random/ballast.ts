@@ -94,7 +94,7 @@ export async function makeSpaceIfAdvised(run: Run, host: Host): Promise<void> {
   await collectEverywhere(run)
 }
 
-/** Placement is uneven, so one disk can get there although the average is lower. Fourth copies do not count. */
+/** Placement is uneven, so one disk can get there before the average. Fourth copies do not count. */
 function reachesHeadroom({ sim, network, oracle }: Run): boolean {
   if (network.fullPercent! >= HEADROOM_FROM_PERCENT) return true
   const census = takeCensus(sim.hosts.filter(({ isRunning }) => isRunning))

@@ -24,7 +24,7 @@ export interface RememberedOptions extends MetadataOptions {
   retention?: RetentionRules
   /** The time zone of the retention's days, weeks, months and years. Default: UTC. */
   timeZone?: string
-  /** Whether hidden files are included. Default: true, except for an unencrypted backup from before 0.7.0. */
+  /** Whether to include hidden files. Default: true, unless an unencrypted backup has left them out. */
   hidden?: boolean
   /** Patterns as in `.gitignore`. They replace the earlier ones. */
   exclude?: string[]

@@ -190,7 +190,7 @@ async function loadRights(token: string): Promise<void> {
   rights.value = loaded
   recordSignIn(loaded)
   if (isNodeToken(loaded)) {
-    // Release 0.6.0 has stored it.
+    // An earlier version of the page has stored it.
     return await signIn(token).catch((error: Error) => {
       forgetSession()
       signInError.value = error.message

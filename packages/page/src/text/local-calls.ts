@@ -119,7 +119,7 @@ export interface Restore extends Source, Destination {
   name: string
   atMs: number
   target: string
-  /** The user has chosen to replace files that differ. Cairn 0.6.0 did not record it. */
+  /** The user has chosen to replace files that differ. Absent in older records. */
   replace?: boolean | undefined
   status: RestoreStatus
   /** After the restore of a whole state: the backup's former schedule, with the restored folders. */

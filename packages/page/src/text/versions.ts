@@ -25,7 +25,7 @@ interface Row {
 
 const BACKUP_STATE = /^(.+)@\d{4}-\d\d-\d\dT\d{6}$/s
 
-/** @param backups the names that have states of a backup. Those of 0.2.0 have no report. */
+/** @param backups the names that have states of a backup. The oldest backups have no report. */
 export function sectionOf({ name, ref }: Pick<Row, 'name' | 'ref'>, backups: ReadonlySet<string>): Section {
   if (ref === undefined) return BACKUP_STATE.test(name) ? 'Backups' : 'Files'
   if (hasField(ref.metadata, 'backupReport') || backups.has(name)) return 'Backups'
