@@ -1,4 +1,4 @@
-packages: [packages/*, scripts, test/node22, test/node24, test/node26]
+packages: [packages/*, scripts, test/node26]
 allowBuilds:
   classic-level: false # ships a prebuilt binary, so nothing needs compiling or downloading
   esbuild: false # likewise: its install script only checks that the platform package is present

@@ -14,7 +14,7 @@ import { finished, installWithNpm } from '../test/support/installed.ts'
 import { clientOf, healed, kill, stop, type World, withNodes } from '../test/support/nodes.ts'
 import { contentOf, FIXTURES, unpackRelease } from '../test/support/released.ts'
 import { nodeBinary } from './pack/node-binary.ts'
-import { PREFERRED, pinnedVersion } from './runtimes.mjs'
+import { pinnedVersion } from './runtimes.mjs'
 
 const QEMU = '/usr/bin/qemu-aarch64-static'
 const LIBRARIES = '/usr/aarch64-linux-gnu'
@@ -77,7 +77,7 @@ const folder = await mkdtemp(join(tmpdir(), 'cairn-arm64-'))
 try {
   const pack = [...process.execArgv, join(ROOT, 'scripts', 'pack.ts'), '--out', folder]
   const command = await installWithNpm(folder, await outputOf(process.execPath, pack, ROOT), '--cpu=arm64')
-  const node = [...EMULATOR, nodeBinary(pinnedVersion(PREFERRED[0]), 'linux-arm64', join(folder, 'node'))]
+  const node = [...EMULATOR, nodeBinary(pinnedVersion('linux-arm64'), 'linux-arm64', join(folder, 'node'))]
   assert.equal(await outputOf(QEMU, [...node, '-e', USE_ADDONS], folder), 'arm64 af1349b9f5f9a1a6 true')
   console.log('ok  the optional addons work')
 

@@ -1,7 +1,7 @@
 /**
- * Script launcher that works in a fresh clone with only Node 20 and npm. Installs the locked dependencies if
- * necessary, then runs the script from source on the Node that Cairn fetches for its users. Plain JavaScript
- * with no package imports, because it runs before any package is installed.
+ * Script launcher that works in a fresh clone with npm and any Node from 20 on. Installs the locked
+ * dependencies if necessary, then runs the script from source on the pinned Node. Plain JavaScript with no
+ * package imports, because it runs before any package is installed.
  */
 import { spawn, spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -9,14 +9,14 @@ import { constants } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { ensureBundle } from './cli-bundle.mjs'
-import { pinnedNode, preferredMajor } from './runtimes.mjs'
+import { pinnedNode } from './runtimes.mjs'
 
 /** Number of trailing characters of the installer's output that are shown if it fails. */
 const SAID_CHARS = 8_000
 /** Timeout of the registry check, ms. npm and pnpm by themselves retry for minutes. */
 const PING_MS = 8_000
-/** The first Node that runs TypeScript without a flag. Required only when no pinned Node starts. */
-const NODE_LEAST = [22, 18]
+/** The oldest Node that Cairn runs on. It matters only where the pinned one does not start. */
+const NODE_MAJOR_MIN = 26
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const bin = join(root, 'node_modules', '.bin')
@@ -118,14 +118,12 @@ function spareNpx() {
 }
 
 function nodeToUse() {
-  const preferred = preferredMajor()
-  if (preferred !== undefined) return pinnedNode(preferred)
-  const [major, minor] = process.versions.node.split('.').map(Number)
-  const enough = major > NODE_LEAST[0] || (major === NODE_LEAST[0] && minor >= NODE_LEAST[1])
-  if (enough) return process.execPath
+  if (spawnSync(pinnedNode(), ['--version'], { stdio: 'ignore' }).status === 0) return pinnedNode()
+  const { node } = process.versions
+  if (Number.parseInt(node, 10) >= NODE_MAJOR_MIN) return process.execPath
   return fail(
-    `no pinned Node starts on ${process.platform}-${process.arch}, and this is Node ${process.versions.node}`,
-    `run it with Node ${NODE_LEAST.join('.')} or newer`
+    `the pinned Node does not start on ${process.platform}-${process.arch}, and this is Node ${node}`,
+    `on Linux, install libatomic (libatomic1 on Debian); otherwise use Node ${NODE_MAJOR_MIN} or newer`
   )
 }
 

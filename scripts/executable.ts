@@ -16,7 +16,7 @@ import { layFolder } from './pack/folder.ts'
 import { inject } from './pack/inject.ts'
 import { layBlake3, layLevel } from './pack/native.ts'
 import { nodeBinary } from './pack/node-binary.ts'
-import { PREFERRED, versionFor } from './runtimes.mjs'
+import { pinnedVersion } from './runtimes.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const own = `${process.platform}-${process.arch}`
@@ -38,8 +38,6 @@ if (values.root !== undefined && (system !== own || process.platform !== 'linux'
   process.stderr.write("hint: build it on Linux with the image's architecture, and without --for\n")
   process.exit(2)
 }
-// A single file cannot bring the libatomic that Node 26 needs on Linux. An image can.
-const major = system.startsWith('linux') && values.root === undefined ? PREFERRED[1] : PREFERRED[0]
 const scratch = mkdtempSync(join(tmpdir(), 'cairn-executable-'))
 try {
   const folder = join(scratch, 'files')
@@ -54,7 +52,7 @@ try {
   const directory = values.root === undefined ? resolve(values.out) : scratch
   const out = join(directory, name)
   mkdirSync(directory, { recursive: true })
-  const nodeVersion = versionFor(major, system)
+  const nodeVersion = pinnedVersion(system)
   const binary = nodeBinary(nodeVersion, system, join(scratch, 'node'))
   const builder = system === own ? binary : nodeBinary(nodeVersion, own, join(scratch, 'builder'))
   await inject({ root, folder, scratch, binary, builder, isMac, out })

@@ -4,9 +4,8 @@
  *
  * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
  * --all, --rest                    every test but those of a release; only those that `npm test` leaves out
- * --release                        the campaigns in full, and the quick tests on every supported Node
- * --node MAJOR, --node PATH        the pinned version or the binary of Node that runs the test files
- * --oldest-node                    also the quick tests on the oldest supported Node
+ * --release                        every test, with the campaigns in full
+ * --node PATH                      the binary of Node that runs the test files
  * --no-check                       the test files only
  * --no-skips                       a test that skips fails, and so does a fallback to another Node
  */
@@ -17,12 +16,11 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { currentBundle, ensureBundle } from './cli-bundle.mjs'
-import { PREFERRED, pinnedNode, pinnedVersion } from './runtimes.mjs'
+import { pinnedVersion } from './runtimes.mjs'
 import { ARM64_CHECK, CHECKS, type Check, runChecks } from './test/check.ts'
 import { batched, type Choice, choose } from './test/choose.ts'
 import { findTests, type TestFile } from './test/find.ts'
 import { killAll, type Owner, processesOf } from './test/leaks.ts'
-import { type NodeRun, quickRunsOn, REPEATS, versionsLine } from './test/node-runs.ts'
 import { lastLine, report, slowest, sum } from './test/report.ts'
 import { type Outcome, runFiles } from './test/run.ts'
 import { runJobs, watchCpus } from './test/schedule.ts'
@@ -40,7 +38,7 @@ const USAGE = 'npm test -- [--all | --rest | --release] [PATH ...]'
 const WITH_NODES = ['test/', 'packages/cli/', 'packages/client/']
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const { node, checks, choice, repeats, noSkips, filters } = options()
+const { node, checks, choice, noSkips, filters } = options()
 const running = new Set<Owner>()
 const outcomes: Outcome[] = []
 
@@ -59,17 +57,16 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
 const all = findTests(root)
 const unmatched = filters.filter((filter) => !all.some(({ path }) => path.includes(filter)))
 if (unmatched.length > 0) wrong(`no test file has ${unmatched.join(' or ')} in its path`)
-const named = all.filter(({ path }) => filters.length === 0 || filters.some((part) => path.includes(part)))
-const chosen = filters.length > 0 ? named : choose(all, choice)
+const isNamed = ({ path }: TestFile) => filters.some((part) => path.includes(part))
+const chosen = filters.length > 0 ? all.filter(isNamed) : choose(all, choice)
 
-const preferred = pinnedVersion(PREFERRED[0])
-if (noSkips && process.versions.node !== preferred)
+if (noSkips && process.versions.node !== pinnedVersion())
   wrong(
-    `this run must use Node ${preferred}, and this is Node ${process.versions.node}`,
+    `this run must use Node ${pinnedVersion()}, and this is Node ${process.versions.node}`,
     'run it through npm, on Linux with libatomic (libatomic1 on Debian)'
   )
 const version = execFileSync(node, ['--print', 'process.versions.node'], { encoding: 'utf8' }).trim()
-process.stdout.write(`${versionsLine(version, repeats)}\n`)
+process.stdout.write(`testing on Node ${version}\n`)
 
 // tsc and esbuild are Go programs. They need less CPU time with fewer garbage collections.
 process.env.GOGC ??= '300'
@@ -84,17 +81,11 @@ const shared = mkdtempSync(join(tmpdir(), 'cairn-run-'))
 process.env.TEST_RUN_FOLDER = shared
 process.on('exit', () => rmSync(shared, { recursive: true, force: true }))
 
-const filesThat = (test: (file: TestFile) => boolean): NodeRun => ({
-  node,
-  suffix: '',
-  files: chosen.filter(test)
-})
-const exclusive = jobsOf(filesThat((file) => file.exclusive))
-const untimed = filesThat((file) => file.untimed && !file.exclusive)
+const exclusive = jobsOf(chosen.filter((file) => file.exclusive))
+const untimed = chosen.filter((file) => file.untimed && !file.exclusive)
 const queue = [
   () => runAll(filters.length > 0 || checks === CHECKS.release ? [] : checks),
-  ...jobsOf(filesThat((file) => !file.untimed && !file.exclusive)),
-  ...quickRunsOn(repeats, named).flatMap((run) => jobsOf(run))
+  ...jobsOf(chosen.filter((file) => !file.untimed && !file.exclusive))
 ]
 const concurrency = { min: AT_ONCE, max: AT_ONCE_MAX, watchLoad: watchCpus }
 const fixed = (count: number) => ({ ...concurrency, min: count, max: count })
@@ -122,12 +113,12 @@ async function runAll(some: readonly Check[]): Promise<void> {
   for await (const outcome of runChecks(root, some)) show(outcome)
 }
 
-function jobsOf({ node, suffix, files }: NodeRun, { background = false } = {}): (() => Promise<void>)[] {
+function jobsOf(files: readonly TestFile[], { background = false } = {}): (() => Promise<void>)[] {
   const isExtended = background || choice === 'release' || process.env.TEST_COVERAGE !== undefined
   return batched(files).map((batch) => async () => {
     const limited = batch.map((file) => (isExtended ? { ...file, limitMs: EXTENDED_LIMIT_MS } : file))
     for await (const outcome of runFiles(limited, { root, node, running, background }))
-      show({ ...(noSkips ? withSkipsAsFailures(outcome) : outcome), name: outcome.name + suffix })
+      show(noSkips ? withSkipsAsFailures(outcome) : outcome)
   })
 }
 
@@ -151,8 +142,6 @@ interface Options {
   node: string
   checks: readonly Check[]
   choice: Choice
-  /** The major versions of Node that repeat the quick tests. */
-  repeats: readonly number[]
   noSkips: boolean
   filters: string[]
 }
@@ -166,20 +155,17 @@ function options(): Options {
         all: { type: 'boolean', default: false },
         rest: { type: 'boolean', default: false },
         release: { type: 'boolean', default: false },
-        'oldest-node': { type: 'boolean', default: false },
         'no-skips': { type: 'boolean', default: false }
       },
       allowPositionals: true
     })
     const { node = process.execPath } = values
-    const path = /^\d+$/.test(node) ? pinnedNode(Number(node)) : node
-    if (!existsSync(path)) throw new Error(`no Node at ${path}`)
+    if (!existsSync(node)) throw new Error(`no Node at ${node}`)
     const choice = (['release', 'all', 'rest'] as const).find((name) => values[name]) ?? 'quick'
     return {
-      node: path,
+      node,
       checks: values['no-check'] ? [] : CHECKS[choice],
       choice,
-      repeats: REPEATS[values.release ? 'every' : values['oldest-node'] ? 'oldest' : 'none'],
       noSkips: values['no-skips'],
       filters: positionals
     }

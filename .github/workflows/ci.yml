@@ -16,14 +16,20 @@ jobs:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
     timeout-minutes: 100
-    # The tests need root, network namespaces and Debian's packages. Node 20 only starts the pinned versions.
+    # The tests need root, network namespaces and Debian's packages.
     container:
-      image: node:20-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the upgrade tests build earlier releases
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/linearizability/porcupine/go.mod
+      - uses: actions/setup-python@v5
+        with:
+          python-version: "3.15"
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run
 
@@ -39,7 +45,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20 # as the README says; it only starts the pinned Node 26
+          node-version: 26
       - run: npm start -- --once
       - run: npm test
         if: ${{ !cancelled() }}
@@ -60,7 +66,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: 20 # only starts the pinned Node 26
+          node-version: 26
       - name: Play seeds that no earlier night has played
         env:
           SCRIPT: ${{ matrix.script }}

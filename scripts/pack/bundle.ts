@@ -11,7 +11,7 @@ import { direct } from './direct.ts'
 /** Native addons, left out of the bundle. The second is optional and has a JavaScript fallback. */
 const NATIVE = ['classic-level/binding.js', '@napi-rs/blake-hash']
 
-const OLDER_RUNTIMES = join(import.meta.dirname, 'older-runtimes.ts')
+const OLDER_BROWSERS = join(import.meta.dirname, 'older-browsers.ts')
 const LICENCE = /^(?:licen[cs]e|copying|notice)/i
 /** The packages that the CLI uses. */
 export const INDEXES = ['core', 'blocks', 'client', 'backup', 'store', 'node', 'gateway']
@@ -64,7 +64,7 @@ export const forNode = (root: string): BuildOptions => ({
   absWorkingDir: root,
   splitting: true,
   platform: 'node',
-  target: 'node22.12',
+  target: 'node26',
   external: NATIVE,
   plugins: [builtins, level, direct({ root, indexes: INDEXES, forPages: false })],
   banner: { js: REQUIRE }
@@ -142,7 +142,7 @@ function bundleForWeb(root: string, folder: string) {
       )
     ),
     splitting: true,
-    inject: [OLDER_RUNTIMES],
+    inject: [OLDER_BROWSERS],
     plugins: [direct({ root, indexes: ['core', 'blocks'], forPages: true })],
     outdir: join(folder, 'dist', 'web'),
     absWorkingDir: root,
@@ -151,7 +151,7 @@ function bundleForWeb(root: string, folder: string) {
   })
 }
 
-/** Like `bundle`, for the client alone and for Node 20. */
+/** Like `bundle`, for the client alone. */
 export async function bundleClient(root: string, folder: string): Promise<string> {
   const built = await Promise.all([
     build({
@@ -160,9 +160,8 @@ export async function bundleClient(root: string, folder: string): Promise<string
       entryPoints: [join(root, 'packages/client/src/index.ts')],
       outdir: join(folder, 'dist', 'code'),
       platform: 'node',
-      target: 'node20.18',
-      lineLimit: LINE_CHARS,
-      inject: [OLDER_RUNTIMES]
+      target: 'node26',
+      lineLimit: LINE_CHARS
     }),
     bundleForWeb(root, folder)
   ])

@@ -33,7 +33,7 @@ function clientManifest(root: string, repository: string | undefined): object {
     repository: store.repository,
     homepage: store.homepage,
     type: 'module',
-    engines: { node: '>=20.18' },
+    engines: { node: '>=26' },
     sideEffects: false,
     exports: {
       ...(store.exports as object),

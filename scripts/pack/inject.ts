@@ -38,7 +38,7 @@ export async function inject({
     bundle: true,
     format: 'cjs',
     platform: 'node',
-    target: 'node22.12',
+    target: 'node26',
     logLevel: 'warning'
   })
   const paths = readdirSync(folder, { recursive: true, withFileTypes: true })

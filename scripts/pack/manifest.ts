@@ -9,16 +9,14 @@ type Manifest = Record<string, unknown>
 
 /** @param repository URL of the sources; omitted from the manifest if unknown */
 export function manifest(root: string, repository: string | undefined): Manifest {
-  const options = (...path: string[]): Manifest =>
-    JSON.parse(readFileSync(join(root, ...path, 'package.json'), 'utf8')) as Manifest
-  const { private: _, packageManager, scripts, files, ...published } = options()
+  const own = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
+  const { private: _, packageManager, scripts, files, ...published } = own
   return {
     ...published,
     ...(repository && {
       repository: { type: 'git', url: repository },
       homepage: `${homeOf(repository)}#readme`
     }),
-    engines: options('packages', 'cli').engines,
     bin: { cairn: 'dist/code/cairn.js' }
   }
 }

@@ -1,14 +1,12 @@
-/** Node binary for an executable's target platform, at a version that the workspace pins. */
+/** Node binary for an executable's target platform, at the version that the workspace pins. */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { binaryFor, packageFor, pinnedNode, versionFor } from '../runtimes.mjs'
+import { binaryFor, packageFor, pinnedNode, pinnedVersion } from '../runtimes.mjs'
 
 /** @param scratch download directory for a Node that is not installed; npm verifies the download */
 export function nodeBinary(version: string, system: string, scratch: string): string {
-  const major = Number.parseInt(version, 10)
-  const installed = pinnedNode(major, system)
-  if (version === versionFor(major, system) && existsSync(installed)) return installed
+  if (version === pinnedVersion(system) && existsSync(pinnedNode(system))) return pinnedNode(system)
   if (system.startsWith('darwin')) return process.execPath // npm lacks many releases for macOS
   mkdirSync(scratch, { recursive: true })
   const name = `${packageFor(system)}@${version}`

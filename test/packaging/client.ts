@@ -1,5 +1,5 @@
 /**
- * The packed tarballs as npm installs them: the client's whole API on Node 20, on this Node and in Chromium,
+ * The packed tarballs as npm installs them: the client's whole API on Node and in Chromium,
  * its types, and the programs in `examples/`.
  */
 // limit: 400 s
@@ -104,11 +104,6 @@ async function withPage(site: string, use: (page: Page, api: Api) => Promise<voi
   }
 }
 
-function node20(): string | undefined {
-  const programs = (process.env.PATH ?? '').split(delimiter).map((directory) => join(directory, 'node'))
-  return programs.find((path) => existsSync(path) && execFileSync(path, ['-v']).toString().startsWith('v20.'))
-}
-
 test('the installed client is small and has no native code', () => {
   const modules = join(alone, 'node_modules')
   const paths = readdirSync(modules, { recursive: true, encoding: 'utf8' })
@@ -129,18 +124,16 @@ test('an uncaught error prints its message, and not pages of bundled source', as
   }
 })
 
-const RUNS = [
-  { name: 'Node 20', node: node20(), flags: [] },
-  { name: 'Node 20 with the browser build', node: node20(), flags: ['--conditions=browser'] },
-  { name: 'this Node', node: process.execPath, flags: [] }
+const BUILDS = [
+  { name: 'Node', flags: [] },
+  { name: 'Node with the browser build', flags: ['--conditions=browser'] }
 ]
-for (const { name, node, flags } of sampleOf(RUNS.slice(0, 1), RUNS)) {
+for (const { name, flags } of sampleOf(BUILDS.slice(0, 1), BUILDS)) {
   test(`the whole API works on ${name}`, async () => {
-    if (node === undefined) return console.log('SKIPPED: there is no Node 20 on PATH')
     await withNode([], async (api) => {
       const program = `import * as cairn from 'cairn-client'; import { tour } from './api-tour.js'
         console.log(await tour(cairn, ${JSON.stringify(api)}))`
-      const { stdout, stderr } = await finished(node, [...flags, '--input-type=module', '-e', program], {
+      const { stdout, stderr } = await finished(process.execPath, [...flags, '--input-type=module', '-e', program], {
         cwd: alone
       })
       assert.is(stdout, `${COMPLETE}\n`, stderr)

@@ -50,8 +50,7 @@ executable('the executable works as node and CLI without Node installed', async 
     })
     const [unpacked = ''] = readdirSync(join(folder, '.cache', 'cairn')).filter((name) => name !== 'compiled')
     rmSync(join(folder, '.cache', 'cairn', unpacked, 'dist'), { recursive: true }) // as cache cleaners do
-    assert.match((await finished(command, ['version'], position)).stdout, /^cairn \d.*node 2[46]\./)
-    if (process.platform === 'linux') assert.not.match((await run('ldd', [command])).stdout, 'libatomic')
+    assert.match((await finished(command, ['version'], position)).stdout, /^cairn \d.*node 26\./)
     await inImage(folder)
   } finally {
     rmSync(folder, { recursive: true, force: true })

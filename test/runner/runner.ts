@@ -9,10 +9,8 @@ import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { pinnedNode } from '../../scripts/runtimes.mjs'
 import { batched, choose } from '../../scripts/test/choose.ts'
 import { describe, findTests, importsUvu } from '../../scripts/test/find.ts'
-import { quickRunsOn, REPEATS } from '../../scripts/test/node-runs.ts'
 import { lastLine, lineOf, report, slowest, sum } from '../../scripts/test/report.ts'
 import { type Outcome, runFiles } from '../../scripts/test/run.ts'
 import { withSkipsAsFailures } from '../../scripts/test/skips.ts'
@@ -105,21 +103,13 @@ runner('a file that declares its own process is alone in its batch', () => {
   assert.equal([...new Set(own.map(({ length }) => length))], [1])
 })
 
-runner('every quick test is repeated: on the oldest Node in CI, and on each in a release', () => {
-  const files = findTests(root)
-  const runsOf = (majors: readonly number[]) => quickRunsOn(majors, files).map((run) => [run.node, run.files])
-  const allQuickOn = (major: number) => [pinnedNode(major), choose(files, 'quick')]
-  assert.equal(runsOf(REPEATS.oldest), [22].map(allQuickOn))
-  assert.equal(runsOf(REPEATS.every), [22, 24, 26].map(allQuickOn))
-})
-
-runner('a run names its Node, and CI refuses the fallback to Node 24', async () => {
-  if (!existsSync(pinnedNode(24))) return console.log('SKIPPED: no Node is pinned for this platform')
-  const args = [...process.execArgv, 'scripts/test.ts', 'test/base/codec.ts']
-  const local = await finished(pinnedNode(24), args, { cwd: root })
+runner('a run names its Node, and CI refuses any but the pinned one', async () => {
+  const other = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '27.0.0' })"
+  const args = [...process.execArgv, '--import', other, 'scripts/test.ts', 'test/base/codec.ts']
+  const local = await finished(process.execPath, args, { cwd: root })
   assert.is(local.code, 0, local.stdout)
-  assert.match(local.stdout, /^testing on Node 24\./)
-  const strict = await finished(pinnedNode(24), [...args, '--no-skips'], { cwd: root })
+  assert.match(local.stdout, /^testing on Node \d+\./)
+  const strict = await finished(process.execPath, [...args, '--no-skips'], { cwd: root })
   assert.is(strict.code, 2)
   assert.match(strict.stderr, /must use Node 26\..*\nhint: .*libatomic/)
 })

@@ -9,7 +9,6 @@ import { delimiter, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { currentBundle } from '../../scripts/cli-bundle.mjs'
-import { SUPPORTED } from '../../scripts/runtimes.mjs'
 import { ROOT } from '../structure/tree.ts'
 import { finished } from '../support/installed.ts'
 
@@ -25,10 +24,10 @@ interface Exit {
 async function bootstrap(
   root: string,
   args: string[],
-  options: { path?: string; onOutput?: (kill: (signal: NodeJS.Signals) => void) => void } = {}
+  options: { path?: string; flags?: string[]; onOutput?: (kill: (signal: NodeJS.Signals) => void) => void } = {}
 ): Promise<Exit> {
   const env = { ...process.env, PATH: options.path ?? process.env.PATH }
-  const child = spawn(process.execPath, [join(root, 'scripts', 'bootstrap.mjs'), ...args], { env })
+  const child = spawn(process.execPath, [...(options.flags ?? []), join(root, 'scripts', 'bootstrap.mjs'), ...args], { env })
   const finished: Exit = { code: null, stdout: '', stderr: '' }
   child.stdout.once('data', () => options.onOutput?.((signal) => child.kill(signal)))
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -114,21 +113,24 @@ starts('missing dependencies are installed without writing to stdout', () =>
   })
 )
 
-starts('every script gets the first preferred Node that starts, also as `node` on its PATH', () =>
+starts('every script gets the pinned Node, also as `node` on its PATH, or else a recent one of its user', () =>
   inClone(INSTALL, async (root, bin) => {
     const path = [bin, process.env.PATH].join(delimiter)
-    const install = (folder: string, script: string): void => {
-      const directory = join(root, folder, 'node_modules', `node-${process.platform}-${process.arch}`, 'bin')
+    const install = (script: string): void => {
+      const directory = join(root, 'test/node26/node_modules', `node-${process.platform}-${process.arch}`, 'bin')
       mkdirSync(directory, { recursive: true })
       writeFileSync(join(directory, 'node'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
     }
     const runtimeOf = async (entry: string) => (await bootstrap(root, [entry], { path })).stdout.trim()
-    for (const major of SUPPORTED)
-      install(`test/node${major}`, `echo ${major}; [ "$1" = --version ] || node --version`)
+    install('echo pinned; [ "$1" = --version ] || node --version')
     for (const entry of ['demo', 'test', 'bench', 'simulate-nodes'])
-      assert.is(await runtimeOf(`scripts/${entry}.ts`), '26\n26', entry)
-    install('test/node26', 'exit 127') // as the loader exits when libatomic is missing
-    assert.is(await runtimeOf('scripts/test.ts'), '24\n24')
+      assert.is(await runtimeOf(`scripts/${entry}.ts`), 'pinned\npinned', entry)
+    install('exit 127') // as the loader exits when libatomic is missing
+    assert.equal(JSON.parse(await runtimeOf('scripts/entry.ts')).args, [])
+    const older = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '20.19.0' })"
+    const { code, stderr } = await bootstrap(root, ['scripts/entry.ts'], { path, flags: ['--import', older] })
+    assert.is(code, 1)
+    assert.match(stderr, /the pinned Node does not start .*\nhint: .*libatomic/)
   })
 )
 

@@ -136,11 +136,6 @@ files('every module has tests', () => {
   none(found, 'this module has no tests: test it through its entry point')
 })
 
-files('nothing is declared with `using`', () => {
-  const found = code().flatMap((path) => matches(path, /\busing\s+\w+\s*=/))
-  none(found, 'Node 22 cannot parse it, and sources run as they are: use try and finally')
-})
-
 files('no object literal is spread into another', () => {
   const found = code().flatMap((path) => matches(path, /\.\.\.\{/))
   none(found, 'it only saves lines, and hides misspelled fields from the compiler: list the fields directly')

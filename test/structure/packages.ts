@@ -2,7 +2,7 @@
 /** Manifests, lockfile and workspace: exact versions, no install scripts, no known vulnerabilities. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { PREFERRED, pinnedVersion, SUPPORTED } from '../../scripts/runtimes.mjs'
+import { pinnedVersion } from '../../scripts/runtimes.mjs'
 import { filesBelow, manifestOf, none, PACKAGES, textOf } from './tree.ts'
 
 /** Packages with an install script, and whether it may run. Review a script before adding it here. */
@@ -81,16 +81,17 @@ packages('dependencies of scripts and tests are hoisted to the root', () => {
     (name) => !name.startsWith('@cairn/') && !workspace.includes(`\n  - "${name}"\n`)
   )
   none(missing, 'name it under publicHoistPattern in pnpm-workspace.yaml')
-  const fetched = textOf('packages/cli/src/local/node-fallback.ts')
-  assert.match(fetched, `VERSIONS = ['${PREFERRED.map(pinnedVersion).join("', '")}']`)
 })
 
-packages('the oldest pinned Node is the first release that Cairn accepts', () => {
-  const [major, minor, patch] = pinnedVersion(SUPPORTED[0]).split('.')
-  assert.is(patch, '0')
-  assert.match(textOf('packages/cli/src/local/node-version.ts'), `NODE_MIN = [${major}, ${minor}]`)
-  assert.match(textOf('packages/cli/package.json'), `"node": ">=${major}.${minor}"`)
-  assert.match(textOf('docs/start/install.md'), `needs Node ${major}.${minor} or newer`)
+packages('everything requires the pinned major version of Node', () => {
+  const version = pinnedVersion('linux-x64')
+  const major = Number.parseInt(version, 10)
+  assert.match(textOf('packages/cli/src/local/node-fallback.ts'), `VERSION = '${version}'`)
+  for (const path of ['packages/cli/src/local/node-version.ts', 'scripts/bootstrap.mjs'])
+    assert.match(textOf(path), `NODE_MAJOR_MIN = ${major}\n`)
+  for (const folder of ['.', ...PACKAGES.map((name) => `packages/${name}`)])
+    assert.match(textOf(`${folder}/package.json`), `"node": ">=${major}"`)
+  assert.match(textOf('docs/start/install.md'), `needs Node ${major} or newer`)
 })
 
 packages('no package compiles or fetches anything when it is installed', () => {

@@ -35,7 +35,7 @@ function launch(): void {
  */
 function findAtOnce(): void {
   const folder = new URL('.', import.meta.url).href
-  module.registerHooks?.({
+  module.registerHooks({
     resolve(specifier, context, next) {
       const { parentURL: parent } = context
       if (!specifier.startsWith('./') || !parent?.startsWith(folder)) return next(specifier, context)

@@ -31,8 +31,8 @@ type state struct {
 
 func modelFor(reads readCounts) porcupine.Model {
 	return porcupine.Model{
-		Init: func() interface{} { return state{} },
-		Step: func(before, input, _ interface{}) (bool, interface{}) {
+		Init: func() any { return state{} },
+		Step: func(before, input, _ any) (bool, any) {
 			s, op := before.(state), input.(*operation)
 			if op == marker || s.afterMarker {
 				return true, state{afterMarker: true}
@@ -49,7 +49,7 @@ func modelFor(reads readCounts) porcupine.Model {
 			awaited, fits := s.awaited.after(op, s.objects, next.objects, reads)
 			return fits, state{bucket: next, awaited: awaited}
 		},
-		Equal: func(a, b interface{}) bool {
+		Equal: func(a, b any) bool {
 			return a.(state).afterMarker == b.(state).afterMarker && a.(state).equals(b.(state).bucket)
 		},
 	}

@@ -105,7 +105,7 @@ export async function compile(edits: readonly Edit[] = []): Promise<Program> {
     write: false,
     format: 'esm',
     platform: 'node',
-    target: 'node22',
+    target: 'node26',
     conditions: ['cairn-src'],
     logLevel: 'error',
     plugins: [seams, editing(edits)],

@@ -9,7 +9,7 @@ const { O_APPEND, O_CREAT, O_EXCL, O_TRUNC } = constants
 const FLAGS: Record<string, number> = { w: O_CREAT | O_TRUNC, a: O_CREAT | O_APPEND, x: O_EXCL }
 const UMASK = 0o022
 /** Every disk reports 64 GiB, half of it free. A node's `--capacity` is what fills up. */
-const FILE_SYSTEM = { type: 0xef53, bsize: 4096, blocks: 2 ** 24, bfree: 2 ** 23, bavail: 2 ** 23 }
+const FILE_SYSTEM = { type: 0xef53, frsize: 4096, blocks: 2 ** 24, bfree: 2 ** 23, bavail: 2 ** 23 }
 
 export type Path = string | Buffer | URL
 export type Data = string | Uint8Array | Iterable<Uint8Array>

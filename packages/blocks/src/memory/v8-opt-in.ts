@@ -3,8 +3,8 @@
  * collection, because both affect the whole host process.
  */
 
-/** V8 of Node 22, 24 and 26. Its flags are not a stable interface, so no other version is tuned. */
-const TESTED_V8 = /^(12\.4|13\.6|14\.6)\./
+/** V8 of Node 26. Its flags are not a stable interface, so no other version is tuned. */
+const TESTED_V8 = /^14\.6\./
 
 let enabled = false
 

@@ -33,7 +33,7 @@ export function recordGarbage(length: number): void {
 /** Objects kept alive across a collection, which makes V8 grow the young generation. */
 const SURVIVORS = 16_384
 const ROUNDS_MAX = 64
-/** The share of a semi-space that holds objects, at least. Page headers take 2% on Node 22. */
+/** The share of a semi-space that holds objects, at least. Page headers take the rest. */
 const USABLE_SHARE = 0.9
 /** This many minor collections within this time, ms, mean that the process is busy. */
 const BUSY_COLLECTIONS = 16

@@ -68,7 +68,7 @@ export function zstdCodec(
       const chunkSize = length + zlib.constants.Z_MIN_CHUNK
       try {
         const bytes = zlib.zstdDecompressSync(frame, { params, maxOutputLength: length, chunkSize })
-        return bytes.copy(output) === length // Node 22 accepts a truncated frame
+        return bytes.copy(output) === length
       } catch (cause) {
         // A lack of memory must not count as damage, because a damaged copy is deleted.
         const damage = /^(ERR_BUFFER_TOO_LARGE|Z_BUF_ERROR|ZSTD_error_(?!memory_allocation))/

@@ -9,8 +9,5 @@ import { zstdRunner } from './jobs.ts'
 /** Deno and Bun imitate Node's version numbers, but not its handles. */
 export const USES_HANDLES = isTestedV8() && !('deno' in process.versions || 'bun' in process.versions)
 
-/** False before Node 22.15, where only the client runs. */
-export const HAS_ZSTD = 'zstdCompressSync' in zlib
-
 export const zstd = zstdCodec(zlib, isSingleFrame, USES_HANDLES)
 export const zstdInline = zstdRunner(zstd, BLOCK_BYTES_MAX)

@@ -59,7 +59,7 @@ young('a minor collection is forced every 4 MiB, however small the pieces', asyn
 young('the young generation grows to its target size and stays there', () => {
   setYoung(8 * MIB)
   const settledSize = () => {
-    // While a full collection is marking, Node 24 and 26 allocate beyond the capacity until the next one.
+    // While a full collection is marking, V8 allocates beyond the capacity until the next one.
     recordGarbage(4 * MIB)
     return size()
   }

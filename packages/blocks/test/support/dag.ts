@@ -107,7 +107,7 @@ export function noise(length: number, seed = 1): Uint8Array {
   return new Uint8Array(words.buffer, 0, length)
 }
 
-/** Runs a test in a directory of its own. (`await using` does not parse on Node 22.) */
+/** Runs a test in a directory of its own. */
 export async function inScratch(test: (dir: { path: string }) => Promise<void>): Promise<void> {
   const path = await mkdtemp(join(tmpdir(), 'cairn-blocks-'))
   try {

@@ -8,12 +8,12 @@ import { constants } from 'node:os'
 import { dirname, join } from 'node:path'
 import { cacheFolder } from './caches.ts'
 
-/** The preferred versions of scripts/runtimes.mjs. The first is faster, but needs libatomic. */
-export const VERSIONS = ['26.15.1', '24.21.0']
+/** The version that `test/node26` pins for Linux. */
+export const VERSION = '26.15.1'
 /** The architectures whose package is `node-linux-ARCH`. Anyone could register that name for another one. */
 const ARCHITECTURES = ['x64', 'arm64']
-/** Files that mark a complete download: Cairn's own, or npm's last in a folder that npm filled itself. */
-const COMPLETION_MARKERS = ['complete', 'node_modules/.package-lock.json'] as const
+/** The file that marks a complete download. */
+const COMPLETION_MARKER = 'complete'
 /** Timeout of the registry check, ms. npm by itself retries for minutes. */
 const PING_MS = 8_000
 
@@ -24,23 +24,18 @@ export function newerNode(): string | undefined {
   if (!ARCHITECTURES.includes(process.arch)) return undefined
   const cache = cacheFolder()
   if (cache === undefined) return undefined
-  let reason = `this is ${process.versions.node}`
-  for (const version of VERSIONS) {
-    const node = installedNode(cache, version, reason)
-    if (node === undefined || spawnSync(node, ['--version'], { stdio: 'ignore' }).status === 0) return node
-    reason = `Node ${version} does not start here, probably for lack of libatomic`
-  }
+  const node = installedNode(join(cache, `node-${VERSION}`))
+  if (node === undefined || spawnSync(node, ['--version'], { stdio: 'ignore' }).status === 0) return node
+  process.stderr.write(`Node ${VERSION} does not start here, probably for lack of libatomic\n`)
   return undefined
 }
 
-/** Fetches this version unless the cache has all of it. Undefined if npm cannot. */
-function installedNode(cache: string, version: string, reason: string): string | undefined {
-  const folder = join(cache, `node-${version}`)
-  const isComplete = () =>
-    existsSync(binaryIn(folder)) && COMPLETION_MARKERS.some((name) => existsSync(join(folder, name)))
+/** Fetches Node unless the folder has all of it. Undefined if npm cannot. */
+function installedNode(folder: string): string | undefined {
+  const isComplete = () => existsSync(binaryIn(folder)) && existsSync(join(folder, COMPLETION_MARKER))
   if (!isComplete() && hasGlibc()) {
-    process.stderr.write(`fetching Node ${version} for cairn, since ${reason} (once)\n`)
-    download(folder, version)
+    process.stderr.write(`fetching Node ${VERSION} for cairn, since this is ${process.versions.node} (once)\n`)
+    download(folder)
   }
   return isComplete() ? binaryIn(folder) : undefined
 }
@@ -55,7 +50,7 @@ function hasGlibc(): boolean {
 }
 
 /** npm writes into a folder of its own. The binary is moved into place only after npm has succeeded. */
-function download(folder: string, version: string): void {
+function download(folder: string): void {
   const downloads = join(folder, 'downloads')
   const prefix = join(downloads, `${process.pid}`)
   rmSync(prefix, { recursive: true, force: true }) // an interrupted run may have had the same process id
@@ -63,13 +58,13 @@ function download(folder: string, version: string): void {
   const isOnline = registryAnswers()
   // Without a registry, npm's cache may still have the package.
   if (!isOnline) flags.push('--offline')
-  const args = ['install', ...flags, '--prefix', prefix, `${packageName()}@${version}`]
+  const args = ['install', ...flags, '--prefix', prefix, `${packageName()}@${VERSION}`]
   const { status } = spawnSync('npm', args, { stdio: isOnline ? ['ignore', 2, 2] : 'ignore' })
   const isFetched = status === 0 && existsSync(binaryIn(prefix))
   if (isFetched) {
     mkdirSync(dirname(binaryIn(folder)), { recursive: true })
     renameSync(binaryIn(prefix), binaryIn(folder))
-    writeFileSync(join(folder, COMPLETION_MARKERS[0]), '')
+    writeFileSync(join(folder, COMPLETION_MARKER), '')
   } else if (!isOnline) {
     process.stderr.write('could not fetch it: npm is missing, or its registry does not answer\n')
   }

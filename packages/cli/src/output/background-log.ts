@@ -19,7 +19,6 @@ export interface BackgroundLog {
 
 /** Whether a descriptor is a file on the file system of `folder`. */
 export function isFileIn(fd: number, folder: string): boolean {
-  // After a plain stat of a pipe, Node 22 does not resolve the symlinks of packages that are imported later.
   const file = fstatSync(fd, { bigint: true })
   return file.isFile() && file.dev === statSync(folder, { bigint: true }).dev
 }

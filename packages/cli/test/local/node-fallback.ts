@@ -6,7 +6,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 
 import { delimiter, dirname, join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { newerNode, VERSIONS } from '../../src/local/node-fallback.ts'
+import { newerNode, VERSION } from '../../src/local/node-fallback.ts'
 import { inTempFolder } from '../support/run.ts'
 
 const BINARY = `node_modules/node-linux-${process.arch}/bin/node`
@@ -19,8 +19,8 @@ function writeScript(path: string, script: string): void {
 }
 
 interface Machine {
-  /** The cache's folder for a version. */
-  folderOf(version: string | undefined): string
+  /** The cache's folder for Node. */
+  folder: string
   /** Replaces npm with one that installs a working binary, and then runs this shell command. */
   setNpm(ending: string): void
   /** The arguments of each `npm install` so far. */
@@ -46,7 +46,7 @@ function onMachine(use: (machine: Machine) => void) {
       Object.assign(process.env, { CAIRN_CACHE: cache, PATH: join(cache, 'bin') + delimiter + before.PATH })
       try {
         use({
-          folderOf: (version) => join(cache, `node-${version}`),
+          folder: join(cache, `node-${VERSION}`),
           setNpm,
           installs: () => (existsSync(log) ? readFileSync(log, 'utf8').trim().split('\n') : [])
         })
@@ -60,48 +60,34 @@ function onMachine(use: (machine: Machine) => void) {
 const fallback = suite('fallback for an old Node')
 
 fallback(
-  'it is the first version that starts on this machine, and each is fetched once',
-  onMachine(({ folderOf, installs }) => {
-    const [first = '', second = ''] = VERSIONS.map((version) => join(folderOf(version), BINARY))
-    assert.is(newerNode(), first)
-    writeScript(first, `exit ${LACKS_LIBRARY}`)
-    assert.is(newerNode(), second)
-    writeScript(second, `exit ${LACKS_LIBRARY}`)
+  'it is fetched once, and used only if it starts on this machine',
+  onMachine(({ folder, installs }) => {
+    assert.is(newerNode(), join(folder, BINARY))
+    writeScript(join(folder, BINARY), `exit ${LACKS_LIBRARY}`)
     assert.is(newerNode(), undefined)
-    assert.is(installs().length, 2)
+    assert.is(installs().length, 1)
     assert.match(installs()[0] ?? '', '--ignore-scripts')
   })
 )
 
 fallback(
   'the binary of an npm that was killed is not used',
-  onMachine(({ folderOf, setNpm, installs }) => {
+  onMachine(({ folder, setNpm, installs }) => {
     setNpm('kill -9 $$')
     assert.is(newerNode(), undefined)
     setNpm('exit 0')
-    assert.is(newerNode(), join(folderOf(VERSIONS[0]), BINARY))
+    assert.is(newerNode(), join(folder, BINARY))
     assert.is(installs().length, 2)
   })
 )
 
 fallback(
   'what an interrupted run left behind is replaced',
-  onMachine(({ folderOf }) => {
-    const folder = folderOf(VERSIONS[0])
+  onMachine(({ folder }) => {
     writeScript(join(folder, BINARY), 'exit 1')
     writeScript(join(folder, 'downloads', '99999999', BINARY), 'exit 1')
     assert.is(newerNode(), join(folder, BINARY))
     assert.equal(readdirSync(join(folder, 'downloads')), [])
-  })
-)
-
-fallback(
-  'a complete download of 0.5.0 is not repeated',
-  onMachine(({ folderOf, installs }) => {
-    const folder = folderOf(VERSIONS[0])
-    writeScript(join(folder, BINARY), 'exit 0')
-    writeFileSync(join(folder, 'node_modules', '.package-lock.json'), '{}')
-    assert.equal([newerNode(), installs()], [join(folder, BINARY), []])
   })
 )
 

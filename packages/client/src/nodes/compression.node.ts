@@ -4,7 +4,7 @@
  */
 import { networkInterfaces } from 'node:os'
 import { zstd } from '@cairn/blocks/hashing'
-import { createCompressor, HAS_ZSTD, unpooled } from '@cairn/blocks/node'
+import { createCompressor, unpooled } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { isLoopback } from './loopback.ts'
 import type { Compression } from './nodes.ts'
@@ -26,7 +26,7 @@ const ZSTD: Compression = {
 
 /** Undefined if the blocks of the node at this URL travel uncompressed. */
 export function compressionFor(url: string): Compression | undefined {
-  return HAS_ZSTD && !isOnThisMachine(new URL(url)) ? ZSTD : undefined
+  return isOnThisMachine(new URL(url)) ? undefined : ZSTD
 }
 
 function isOnThisMachine(url: URL): boolean {

@@ -10,7 +10,7 @@ const CALLS_BEFORE_OPTIMIZING = 12_000
 
 /**
  * Raises V8's optimization threshold for the whole process, unless V8 lacks its mid-tier compiler (Maglev),
- * as on Node 22. There the code would stay unoptimized meanwhile, which costs a server a fifth of its rate.
+ * as on some CPUs. There the code would stay unoptimized meanwhile, which costs a server a fifth of its rate.
  */
 export function optimizeLater(): void {
   const build: Record<string, unknown> = process.config.variables

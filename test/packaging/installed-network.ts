@@ -1,21 +1,16 @@
 /**
- * The installed package on each supported version of Node, with three nodes: large and small S3 objects, a
- * kill and a repair, and a backup with its restore. CI does this on the newest version, and only starts a
- * node on the others.
+ * The installed package with three nodes: large and small S3 objects, a kill and a repair, and a backup with
+ * its restore.
  */
 // limit: 600 s
 // beside others
-// campaign
 import { randomBytes } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { CreateBucketCommand, GetObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3'
-import { suite } from 'uvu'
+import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { PREFERRED, pinnedNode, SUPPORTED } from '../../scripts/runtimes.mjs'
-import { sampleOf } from '../support/campaign.ts'
 import { makeTree, treeOf } from '../support/data.ts'
 import { eventually } from '../support/eventually.ts'
 import { installWithNpm } from '../support/installed.ts'
@@ -38,16 +33,15 @@ const LARGE_BYTES = 24 * 1024 * 1024
 const SMALL_OBJECTS = 10
 const Bucket = 'objects'
 
-async function exercise(world: World, program: string[], major: number): Promise<void> {
+async function exercise(world: World, program: string[]): Promise<void> {
   const options = { program, flags: [...WITH_S3, '--repair-delay', '1s'] }
   const [first, second, third] = (await world.network(3, options)) as [Node, Node, Node]
   const run = async (node: Node, ...args: string[]): Promise<string> => {
     const { exit, stdout, stderr } = await cairn(['--home', node.home, ...args], { program })
-    assert.is(exit, 0, `Node ${major}: ${stderr}`)
+    assert.is(exit, 0, stderr)
     assert.not.match(stderr, /\(node:\d+\)|flag/, 'a warning of Node or V8')
     return stdout
   }
-  assert.match(await run(first, 'version'), `(node ${major}.`)
 
   const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
     return (await clientOf([first]).s3Keys.list())[0]
@@ -81,7 +75,7 @@ async function exercise(world: World, program: string[], major: number): Promise
   try {
     for (const [Key, bytes] of objects) {
       const { Body } = await reader.send(new GetObjectCommand({ Bucket, Key }))
-      assert.ok(Body && bytes.equals(await Body.transformToByteArray()), `Node ${major}: ${Key}`)
+      assert.ok(Body && bytes.equals(await Body.transformToByteArray()), Key)
     }
   } finally {
     reader.destroy()
@@ -92,27 +86,15 @@ async function exercise(world: World, program: string[], major: number): Promise
   await stop(nodes)
 }
 
-async function startAndStop(world: World, program: string[], major: number): Promise<void> {
-  assert.match((await cairn(['version'], { program })).stdout, `(node ${major}.`)
-  await stop(await world.network(1, { program, flags: WITH_S3 }))
-}
-
-const versions = suite('Node versions')
-
-versions('the installed package works on Node 22, 24 and 26', async () => {
+test('the installed package stores, repairs and restores', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'installed-'))
   try {
     const command = await installWithNpm(folder, (await packOnce(folder)).store.tarball)
-    for (const major of SUPPORTED) {
-      const node = pinnedNode(major)
-      if (!existsSync(node)) return console.log(`SKIPPED: no Node ${major} is pinned for this platform`)
-      const program = ['env', `CAIRN_CACHE=${join(folder, 'cache')}`, node, command]
-      const check = major === PREFERRED[0] ? exercise : sampleOf(startAndStop, exercise)
-      await withNodes((world) => check(world, program, major))()
-    }
+    const program = ['env', `CAIRN_CACHE=${join(folder, 'cache')}`, process.execPath, command]
+    await withNodes((world) => exercise(world, program))()
   } finally {
     await rm(folder, { recursive: true, force: true })
   }
 })
 
-versions.run()
+test.run()

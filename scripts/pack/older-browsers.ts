@@ -1,4 +1,4 @@
-/** Stand-ins for what Node 20 and older browsers lack. The bundler substitutes them, so no global changes. */
+/** Stand-ins for what older browsers lack. The bundler substitutes them, so no global changes. */
 
 function withResolvers<T>(): PromiseWithResolvers<T> {
   const settle = {} as Omit<PromiseWithResolvers<T>, 'promise'>
