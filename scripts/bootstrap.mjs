@@ -16,7 +16,7 @@ const SAID_CHARS = 8_000
 /** Timeout of the registry check, ms. npm and pnpm by themselves retry for minutes. */
 const PING_MS = 8_000
 /** The oldest Node that Cairn runs on. It matters only where the pinned one does not start. */
-const NODE_MAJOR_MIN = 26
+const NODE_MIN = [26, 1]
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const bin = join(root, 'node_modules', '.bin')
@@ -120,10 +120,11 @@ function spareNpx() {
 function nodeToUse() {
   if (spawnSync(pinnedNode(), ['--version'], { stdio: 'ignore' }).status === 0) return pinnedNode()
   const { node } = process.versions
-  if (Number.parseInt(node, 10) >= NODE_MAJOR_MIN) return process.execPath
+  const [major, minor] = node.split('.').map(Number)
+  if (major > NODE_MIN[0] || (major === NODE_MIN[0] && minor >= NODE_MIN[1])) return process.execPath
   return fail(
     `the pinned Node does not start on ${process.platform}-${process.arch}, and this is Node ${node}`,
-    `on Linux, install libatomic (libatomic1 on Debian); otherwise use Node ${NODE_MAJOR_MIN} or newer`
+    `on Linux, install libatomic (libatomic1 on Debian); otherwise use Node ${NODE_MIN.join('.')} or newer`
   )
 }
 

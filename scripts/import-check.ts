@@ -107,7 +107,7 @@ async function list(s3: S3, isVersioned: boolean): Promise<{ objects: Listed[]; 
   if (!isVersioned)
     for await (const page of paginateListObjectsV2({ client: s3 }, { Bucket }))
       objects.push(...(page.Contents ?? []))
-  for (let position = {}, isTruncated = isVersioned; isTruncated; ) {
+  for (let position = {}, isTruncated = isVersioned; isTruncated;) {
     const page = await s3.listObjectVersions({ Bucket, ...position })
     objects.push(...(page.Versions ?? []))
     markers.push(...(page.DeleteMarkers ?? []))

@@ -120,7 +120,7 @@ async function untilFreed(): Promise<void> {
 }
 
 async function untilCompacted(): Promise<void> {
-  for (const untilMs = performance.now() + STALL_MS; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + STALL_MS; performance.now() < untilMs;) {
     if (!(await collectNow()).some((one) => one.inProgress || one.failedNodes || one.uncompactedBytes)) return
     console.error(`compacting: ${((await diskBytes()) / MIB).toFixed(0)} MiB on disk`)
   }
@@ -230,7 +230,7 @@ async function deleteAll(endpoint: Endpoint): Promise<number[]> {
   }
   const remove = async (): Promise<void> => {
     let deleted = 0
-    for (let keys = await keysAfter(endpoint, '0'); keys.length > 0; ) {
+    for (let keys = await keysAfter(endpoint, '0'); keys.length > 0;) {
       await deleteKeys(endpoint, keys)
       deleted += keys.length
       if (deleted - share.deleted >= objects / RATE_SHARES || deleted === objects) {

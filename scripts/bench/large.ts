@@ -73,7 +73,7 @@ async function put(nodes: readonly Node[], count: number): Promise<Cost> {
 
 /** Waits until every node holds the same number of blocks and reports HEALTHY with all nodes alive. */
 async function healthy(nodes: readonly Node[]): Promise<void> {
-  for (const untilMs = performance.now() + HEALTHY_TIMEOUT_MS; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + HEALTHY_TIMEOUT_MS; performance.now() < untilMs;) {
     // A node that is still summarizing its slots may not answer in time.
     const seen = await Promise.allSettled(nodes.map((node) => clientOf([node]).status()))
     const states = seen.map((one) => {

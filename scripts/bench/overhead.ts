@@ -91,7 +91,7 @@ await simulate(
     tallies.clear()
     await owner.cairn('backup /data --name data --encrypt')
     const savedMs = scheduler.nowMs
-    for (let before = 0; lineBytes() - before > QUIET_BYTES && scheduler.nowMs < savedMs + 30 * MINUTE; ) {
+    for (let before = 0; lineBytes() - before > QUIET_BYTES && scheduler.nowMs < savedMs + 30 * MINUTE;) {
       before = lineBytes()
       await sim.sleep(10 * SECOND)
     }

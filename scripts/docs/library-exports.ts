@@ -1,15 +1,12 @@
-/**
- * The exports of the published packages, as the TypeScript compiler sees them in the sources. The compiler's
- * API is not stable yet, but its version is pinned.
- */
+/** The exports of the published packages, as the TypeScript compiler sees them in the sources. */
 import { fileURLToPath } from 'node:url'
 import {
   isBlock,
   isExpressionWithTypeArguments,
   isTypeReferenceNode,
   type Node
-} from 'typescript/unstable/ast'
-import { API, type Project, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/unstable/sync'
+} from 'typescript/ast'
+import { API, type Project, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/sync'
 
 const CONFIG = fileURLToPath(new URL('tsconfig.json', import.meta.url))
 const PACKAGES = new URL('../../packages/', import.meta.url)
@@ -32,7 +29,7 @@ export interface Library {
 export function withLibrary<T>(use: (library: Library) => T): T {
   const api = new API()
   try {
-    const project = api.updateSnapshot({ openProjects: [CONFIG] }).getProject(CONFIG)
+    const project = api.createSnapshot({ openProjects: [CONFIG] }).getConfiguredProject(CONFIG)
     if (project === undefined) throw new Error(`the compiler did not load ${CONFIG}`)
     const entries = Object.entries(ENTRY_POINTS)
     return use({ project, exports: new Map(entries.map(([name, path]) => [name, exportsOf(project, path)])) })

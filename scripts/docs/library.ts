@@ -5,8 +5,8 @@ import {
   isMethodSignatureDeclaration,
   isTypeAliasDeclaration,
   type Node
-} from 'typescript/unstable/ast'
-import { NodeBuilderFlags, type Project, type Symbol as TypeSymbol } from 'typescript/unstable/sync'
+} from 'typescript/ast'
+import { NodeBuilderFlags, type Project, type Symbol as TypeSymbol } from 'typescript/sync'
 import { declarationsOf, isValue, type Library } from './library-exports.ts'
 import { code, page, table } from './markdown.ts'
 

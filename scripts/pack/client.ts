@@ -33,7 +33,7 @@ function clientManifest(root: string, repository: string | undefined): object {
     repository: store.repository,
     homepage: store.homepage,
     type: 'module',
-    engines: { node: '>=26' },
+    engines: { node: '>=26.1' },
     sideEffects: false,
     exports: {
       ...(store.exports as object),

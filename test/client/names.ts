@@ -142,7 +142,7 @@ names(
     const EACH = 5
     const work = async (i: number): Promise<void> => {
       const own = client(i)
-      for (let done = 0; done < EACH; ) {
+      for (let done = 0; done < EACH;) {
         const { sequence } = await own.refs.get('counter', { latest: true })
         try {
           const next = roots[(sequence + i) % roots.length]?.cid as never

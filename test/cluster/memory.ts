@@ -67,7 +67,7 @@ async function sameAs(got: AsyncIterable<Uint8Array>, mebibytes: number): Promis
   let at = 0
   let total = 0
   for await (const bytes of got) {
-    for (let from = 0; from < bytes.length; ) {
+    for (let from = 0; from < bytes.length;) {
       if (at === piece.length) {
         piece = expected.next().value ?? new Uint8Array(0)
         at = 0

@@ -62,7 +62,7 @@ application('an unsupported Node version gets a clear error', () =>
     )
     assert.match(
       failed?.stderr ?? '',
-      /^Error: cairn-store needs Node 26 or newer, and this is 20\.1\.0$/m
+      /^Error: cairn-store needs Node 26\.1 or newer, and this is 20\.1\.0$/m
     )
   })
 )

@@ -5,7 +5,7 @@
 // limit: 400 s
 // campaign
 // beside others
-import { execFileSync, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
   cpSync,
@@ -20,7 +20,7 @@ import {
 } from 'node:fs'
 import { createServer } from 'node:http'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { createClient } from '@cairn/client'
 import { serveNode } from '@cairn/gateway'
@@ -133,9 +133,13 @@ for (const { name, flags } of sampleOf(BUILDS.slice(0, 1), BUILDS)) {
     await withNode([], async (api) => {
       const program = `import * as cairn from 'cairn-client'; import { tour } from './api-tour.js'
         console.log(await tour(cairn, ${JSON.stringify(api)}))`
-      const { stdout, stderr } = await finished(process.execPath, [...flags, '--input-type=module', '-e', program], {
-        cwd: alone
-      })
+      const { stdout, stderr } = await finished(
+        process.execPath,
+        [...flags, '--input-type=module', '-e', program],
+        {
+          cwd: alone
+        }
+      )
       assert.is(stdout, `${COMPLETE}\n`, stderr)
     })
   })

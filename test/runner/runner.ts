@@ -4,7 +4,7 @@
  * Tests the runner on deliberately broken files (fixtures/). Each must fail for its own reason, so a runner
  * that passes everything cannot pass here.
  */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { suite } from 'uvu'

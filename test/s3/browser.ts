@@ -159,7 +159,7 @@ async function showsWebsite({ page, s3, endpoint, api }: Context): Promise<void>
   await page.goto(`${site}/pages`)
   assert.equal([page.url(), await page.title()], [`${site}/pages/`, site])
   assert.equal(await page.evaluate(() => Object.keys(localStorage)), ['title'])
-  const statusOf = (url: string, init: RequestInit = {}) =>
+  const statusOf = (url: string, init: Omit<RequestInit, 'body' | 'signal'> & { body?: string } = {}) =>
     page.evaluate(
       ([url, init]) =>
         fetch(url, init).then(

@@ -24,10 +24,18 @@ interface Exit {
 async function bootstrap(
   root: string,
   args: string[],
-  options: { path?: string; flags?: string[]; onOutput?: (kill: (signal: NodeJS.Signals) => void) => void } = {}
+  options: {
+    path?: string
+    flags?: string[]
+    onOutput?: (kill: (signal: NodeJS.Signals) => void) => void
+  } = {}
 ): Promise<Exit> {
   const env = { ...process.env, PATH: options.path ?? process.env.PATH }
-  const child = spawn(process.execPath, [...(options.flags ?? []), join(root, 'scripts', 'bootstrap.mjs'), ...args], { env })
+  const child = spawn(
+    process.execPath,
+    [...(options.flags ?? []), join(root, 'scripts', 'bootstrap.mjs'), ...args],
+    { env }
+  )
   const finished: Exit = { code: null, stdout: '', stderr: '' }
   child.stdout.once('data', () => options.onOutput?.((signal) => child.kill(signal)))
   child.stdout.setEncoding('utf8').on('data', (text: string) => {
@@ -113,25 +121,36 @@ starts('missing dependencies are installed without writing to stdout', () =>
   })
 )
 
-starts('every script gets the pinned Node, also as `node` on its PATH, or else a recent one of its user', () =>
-  inClone(INSTALL, async (root, bin) => {
-    const path = [bin, process.env.PATH].join(delimiter)
-    const install = (script: string): void => {
-      const directory = join(root, 'test/node26/node_modules', `node-${process.platform}-${process.arch}`, 'bin')
-      mkdirSync(directory, { recursive: true })
-      writeFileSync(join(directory, 'node'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
-    }
-    const runtimeOf = async (entry: string) => (await bootstrap(root, [entry], { path })).stdout.trim()
-    install('echo pinned; [ "$1" = --version ] || node --version')
-    for (const entry of ['demo', 'test', 'bench', 'simulate-nodes'])
-      assert.is(await runtimeOf(`scripts/${entry}.ts`), 'pinned\npinned', entry)
-    install('exit 127') // as the loader exits when libatomic is missing
-    assert.equal(JSON.parse(await runtimeOf('scripts/entry.ts')).args, [])
-    const older = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '20.19.0' })"
-    const { code, stderr } = await bootstrap(root, ['scripts/entry.ts'], { path, flags: ['--import', older] })
-    assert.is(code, 1)
-    assert.match(stderr, /the pinned Node does not start .*\nhint: .*libatomic/)
-  })
+starts(
+  'every script gets the pinned Node, also as `node` on its PATH, or else a recent one of its user',
+  () =>
+    inClone(INSTALL, async (root, bin) => {
+      const path = [bin, process.env.PATH].join(delimiter)
+      const install = (script: string): void => {
+        const directory = join(
+          root,
+          'test/node26/node_modules',
+          `node-${process.platform}-${process.arch}`,
+          'bin'
+        )
+        mkdirSync(directory, { recursive: true })
+        writeFileSync(join(directory, 'node'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+      }
+      const runtimeOf = async (entry: string) => (await bootstrap(root, [entry], { path })).stdout.trim()
+      install('echo pinned; [ "$1" = --version ] || node --version')
+      for (const entry of ['demo', 'test', 'bench', 'simulate-nodes'])
+        assert.is(await runtimeOf(`scripts/${entry}.ts`), 'pinned\npinned', entry)
+      install('exit 127') // as the loader exits when libatomic is missing
+      assert.equal(JSON.parse(await runtimeOf('scripts/entry.ts')).args, [])
+      const older =
+        "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '20.19.0' })"
+      const { code, stderr } = await bootstrap(root, ['scripts/entry.ts'], {
+        path,
+        flags: ['--import', older]
+      })
+      assert.is(code, 1)
+      assert.match(stderr, /the pinned Node does not start .*\nhint: .*libatomic/)
+    })
 )
 
 starts('a failed install says what to do, and the script does not run', () =>

@@ -157,7 +157,7 @@ property('deltas show the same objects, and fold into the canonical tree', async
     await write(changesOf(before, after), random.below(4) === 0 ? 'fold' : 'defer')
     checkListing(await pageOf(store.root, store.get, ALL), after)
   }
-  for (let hasChanged = true; hasChanged; ) hasChanged = await write([], 'fold')
+  for (let hasChanged = true; hasChanged;) hasChanged = await write([], 'fold')
   assert.is(`${store.root}`, `${(await built(changesOf({}, steps.at(-1)![1]))).root}`)
 })
 

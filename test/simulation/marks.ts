@@ -152,7 +152,7 @@ async function putOnlyOn(sim: Simulation, writer: Host, holder: Host): Promise<v
     const census = takeCensus(sim.hosts)
     return census.storesWith(census.blocksOf({ root, files: {} })[0]!).join() === holder.name
   }
-  for (let root = ''; root === '' || !isOnlyThere(root); ) {
+  for (let root = ''; root === '' || !isOnlyThere(root);) {
     writer.writeFiles('/scratch', randomFiles(sim, 'draft', 2, 20_000))
     if (root !== '') await writer.cairn(`rm ${name} --permanent`)
     root = (await writer.cairn(`put /scratch --name ${name} --replicas 1 --only-cid`)).stdout

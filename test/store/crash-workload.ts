@@ -18,7 +18,7 @@ const RESUME_ATTEMPTS = 500
 
 /** Writes synchronously, so that the line survives a crash. */
 function report(line: string): void {
-  for (let rest = Buffer.from(`${line}\n`); rest.length > 0; ) {
+  for (let rest = Buffer.from(`${line}\n`); rest.length > 0;) {
     try {
       rest = rest.subarray(fs.writeSync(1, rest))
     } catch (cause) {

@@ -58,7 +58,7 @@ function flattened(source: string): string {
     .replace(/['"`] \+\s+['"`]/g, '')
     .replace(/\$\{cairn\}/g, 'cairn')
   const expressions: string[] = []
-  for (let before = ''; before !== text; ) {
+  for (let before = ''; before !== text;) {
     before = text
     text = text.replace(/\$\{([^{}]*)\}/g, (_, code: string) => {
       expressions.push(code)

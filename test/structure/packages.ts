@@ -83,15 +83,15 @@ packages('dependencies of scripts and tests are hoisted to the root', () => {
   none(missing, 'name it under publicHoistPattern in pnpm-workspace.yaml')
 })
 
-packages('everything requires the pinned major version of Node', () => {
+packages('everything requires the same Node, of the pinned major version', () => {
   const version = pinnedVersion('linux-x64')
-  const major = Number.parseInt(version, 10)
+  const [, oldest = ''] = /"node": ">=([\d.]+)"/.exec(textOf('package.json')) ?? []
+  assert.is(oldest.split('.')[0], version.split('.')[0])
   assert.match(textOf('packages/cli/src/local/node-fallback.ts'), `VERSION = '${version}'`)
   for (const path of ['packages/cli/src/local/node-version.ts', 'scripts/bootstrap.mjs'])
-    assert.match(textOf(path), `NODE_MAJOR_MIN = ${major}\n`)
-  for (const folder of ['.', ...PACKAGES.map((name) => `packages/${name}`)])
-    assert.match(textOf(`${folder}/package.json`), `"node": ">=${major}"`)
-  assert.match(textOf('docs/start/install.md'), `needs Node ${major} or newer`)
+    assert.match(textOf(path), `NODE_MIN = [${oldest.replace('.', ', ')}]`)
+  for (const name of PACKAGES) assert.match(textOf(`packages/${name}/package.json`), `"node": ">=${oldest}"`)
+  assert.match(textOf('docs/start/install.md'), `needs Node ${oldest} or newer`)
 })
 
 packages('no package compiles or fetches anything when it is installed', () => {

@@ -10,7 +10,7 @@ const BLOCK_BYTES = 512
 /** @throws Error for a link, a device, or a path that escapes `folder` */
 export async function unpack(archive: string, folder: string): Promise<void> {
   const bytes = await promisify(gunzip)(await readFile(archive))
-  for (let at = 0; at < bytes.length && bytes[at] !== 0; ) {
+  for (let at = 0; at < bytes.length && bytes[at] !== 0;) {
     const text = (from: number, length: number): string =>
       bytes
         .subarray(at + from, at + from + length)

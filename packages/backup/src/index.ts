@@ -89,7 +89,7 @@ export { sourcePathsOf } from './states/description.ts'
 export { descriptionIfReadable, knownOriginOf } from './states/descriptions.ts'
 export { lockedAmong, removedLockedStates, restoreLockedState } from './states/locks.ts'
 export { leaseStatus, lostRootTest } from './states/losses.ts'
-export type { LockedState } from './states/own-locks.ts'
+export type { LockedState, StateOfLock } from './states/own-locks.ts'
 export { backupRef, readBackupRecord } from './states/record.ts'
 export {
   allBackups,

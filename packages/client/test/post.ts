@@ -161,7 +161,7 @@ posting('a body arrives intact, and a body refused early never leaks into the ne
     socket.on('error', () => {})
     const [first, came] = [sockets.length === 1, createHash('sha256')]
     let length = 0
-    socket.on('data', (bytes) => {
+    socket.on('data', (bytes: Buffer) => {
       const head = length === 0 ? bytes.indexOf('\r\n\r\n') + 4 : 0
       length += bytes.length - head
       came.update(bytes.subarray(head))

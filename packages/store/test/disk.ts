@@ -177,7 +177,7 @@ disk('a store full of small blocks accepts tombstones until all are collected', 
       }
       const over = new Map(held.map((key, i) => [key, claim(i, { sequence: 2, live: false })]))
       let refused = 0
-      for (const limitMs = Date.now() + 60_000; held.length > 0; ) {
+      for (const limitMs = Date.now() + 60_000; held.length > 0;) {
         assert.ok(Date.now() < limitMs, `${held.length} are left`)
         const ends = held.map((key) => ({ key, claims: over.get(key) ?? [] }))
         await store.put(ends).catch((cause) => {

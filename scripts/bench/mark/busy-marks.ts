@@ -74,7 +74,7 @@ async function overwrite(endpoint: Endpoint, { objects, minutes, rate }: LoadOpt
     return { atMs, ms: performance.now() - atMs }
   }
   const puts: Promise<Span>[] = []
-  for (const startedMs = performance.now(); puts.length < 60 * minutes * rate; ) {
+  for (const startedMs = performance.now(); puts.length < 60 * minutes * rate;) {
     await wait(Math.max(0, startedMs + (1_000 * puts.length) / rate - performance.now()))
     const sent = put()
     sent.catch(() => undefined) // awaited below

@@ -96,7 +96,7 @@ export function startMeter({ pid, daemons }: Probe): () => Usage {
 
 /** Waits for the end of background work, which would otherwise count as part of a mark. */
 export async function untilQuiet({ pid }: Probe): Promise<void> {
-  for (const untilMs = performance.now() + TIMEOUT_MS; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + TIMEOUT_MS; performance.now() < untilMs;) {
     const before = cpuSecondsOf(pid)
     await wait(QUIET_WINDOW_MS)
     if (cpuSecondsOf(pid) - before < (QUIET_CORES * QUIET_WINDOW_MS) / 1_000) return

@@ -19,7 +19,7 @@ export class VirtualClock {
   }
 
   async #advance(): Promise<void> {
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       while (!(await isWaiting()));
       const [next] = this.#pending.sort((a, b) => a.atMs - b.atMs).splice(0, 1)
       if (next === undefined) return

@@ -23,7 +23,7 @@ export async function snapshotDuring(
   let isWorking = true
   const stop = () => (isWorking = false)
   void work.then(stop, stop)
-  for (const before = countBlocks(); isWorking && countBlocks() <= before; ) await scheduler.sleep(POLL_MS)
+  for (const before = countBlocks(); isWorking && countBlocks() <= before;) await scheduler.sleep(POLL_MS)
   await scheduler.sleep(afterMs)
   sim.record(`${role.host.name}: snapshot of the running node`)
   role.snapshot = role.host.machine.disk.snapshot()

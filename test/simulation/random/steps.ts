@@ -152,8 +152,7 @@ export interface Restore {
 
 /** `plug-in` mounts a second disk, which is new to the backup. */
 export type DiskWork =
-  | { type: 'add-files' | 'mount' | 'unmount' | 'plug-in' }
-  | { type: 'ignore'; pattern: 'build' | '*.tmp' }
+  { type: 'add-files' | 'mount' | 'unmount' | 'plug-in' } | { type: 'ignore'; pattern: 'build' | '*.tmp' }
 
 export type DocumentWork =
   | DiskWork

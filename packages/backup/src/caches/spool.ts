@@ -32,7 +32,7 @@ export function createSpool(path: string, onPiece: (piece: Uint8Array) => void):
       file = openSync(path, 'w+', 0o600)
       unlinkSync(path)
     }
-    for (let at = 0; at < PIECE_BYTES; ) at += writeSync(file, buffer, at, PIECE_BYTES - at)
+    for (let at = 0; at < PIECE_BYTES;) at += writeSync(file, buffer, at, PIECE_BYTES - at)
     writtenBytes += PIECE_BYTES
     usedBytes = 0
   }
@@ -51,7 +51,7 @@ export function createSpool(path: string, onPiece: (piece: Uint8Array) => void):
         return
       }
       try {
-        for (let at = 0; at < bytes.length && failure === undefined && !isClosed; ) {
+        for (let at = 0; at < bytes.length && failure === undefined && !isClosed;) {
           const part = bytes.subarray(at, at + PIECE_BYTES - usedBytes)
           buffer.set(part, usedBytes)
           at += part.length

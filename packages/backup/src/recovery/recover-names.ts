@@ -151,7 +151,7 @@ async function recoverAll(job: Recovery, first: readonly LastKnown[]): Promise<v
       if (!CairnError.is(error, 'NOT_FOUND')) throw error // NOT_FOUND: it was forgotten earlier
     })
   }
-  for (let refs = first; refs.length > 0; ) {
+  for (let refs = first; refs.length > 0;) {
     for (const ref of refs) {
       const row = rowOf(job, ref)
       job.onEvent({ type: 'recovering', row })

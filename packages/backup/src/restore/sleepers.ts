@@ -41,7 +41,7 @@ export const groupOf = ({ machines }: SleepingBlock): string => machines.toSorte
 export function machinesFor(blocks: readonly SleepingBlock[]): MachinesToSwitchOn {
   const asleep = [...new Set(blocks.flatMap(({ machines }) => machines))].sort()
   const choices = new Map<string, string[]>()
-  for (let left = blocks; left.length > 0; ) {
+  for (let left = blocks; left.length > 0;) {
     const without = (name: string) => left.filter(({ machines }) => !machines.includes(name))
     const best = asleep.reduce((one, other) => (without(other).length < without(one).length ? other : one))
     const covered = left.filter(({ machines }) => machines.includes(best))

@@ -142,14 +142,24 @@ export async function listBackups(context: Context) {
   return backups
 }
 
-/** The states of a backup, newest first. It has no details if it has no state. */
-export async function listStates(context: Context, name: string) {
+export interface ListedState extends BackupState {
+  incomplete: boolean
+  lost: boolean
+}
+
+/** A backup without a state has no details. */
+type StateListing =
+  | { states: ListedState[]; details: BackupDetails; folder: string; isBegun?: undefined }
+  | { states: ListedState[]; details?: undefined; folder?: undefined; isBegun: boolean }
+
+/** The states of a backup, newest first. */
+export async function listStates(context: Context, name: string): Promise<StateListing> {
   const { home, signal } = context
   const client = await context.client()
   const [pins, ref] = await Promise.all([statesToRead(client, name, signal), backupRef(client, name, signal)])
   const sized = await withFileBytes(context, pins)
   const isLost = await lostStateTest(context)
-  const states = []
+  const states: ListedState[] = []
   const withFlags = async (state: BackupState) => {
     const { count = 0 } = (await descriptionIfReadable(context, name, state.root))?.unread ?? {}
     const incomplete = count > 0 || isListedIncomplete(state.root, ref?.metadata)

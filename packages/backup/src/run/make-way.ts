@@ -63,7 +63,7 @@ export async function makeWay(
   }
   if (pruned.length === 0) return []
   const untilMs = performance.now() + RELEASE_MS
-  for (let [last, polls] = [before, 0]; polls < SETTLED_POLLS && performance.now() < untilMs; ) {
+  for (let [last, polls] = [before, 0]; polls < SETTLED_POLLS && performance.now() < untilMs;) {
     await wait(POLL_MS, undefined, { signal })
     const now = await usedBytes()
     polls = now < before && now === last ? polls + 1 : 0

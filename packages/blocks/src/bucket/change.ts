@@ -164,7 +164,7 @@ async function readAt(
 /** Applies the edits to one level. @returns the resulting edits for the level above */
 async function editLevel(tree: Tree, level: number, edits: readonly Edit[]): Promise<Edit[]> {
   const above = new Map<string, Edit>()
-  for (let done = 0; done < edits.length; ) {
+  for (let done = 0; done < edits.length;) {
     const { key } = edits[done] as Edit
     let at = await locate(tree, level, (first) => compareKeys(first, key) <= 0)
     // If its first entry is deleted, a node may merge into its predecessor.
@@ -200,7 +200,7 @@ async function rechunk(
     above.delete(entry.key)
   }
   let done = from
-  for (let { position, node } = start; ; ) {
+  for (let { position, node } = start; ;) {
     const { to } = position
     const first = node.entries[0]?.key ?? ''
     above.set(first, { key: first, entry: undefined })
@@ -258,7 +258,7 @@ function addLevels(tree: Tree, nodes: readonly NodeEntry[], firstLevel: number):
 
 /** Collapses a root that has a single child. */
 async function collapseRoot(tree: Tree, top: CID): Promise<CID> {
-  for (let root = top; ; ) {
+  for (let root = top; ;) {
     const { level, entries } =
       tree.created.get(`${root}`)?.node ?? decodeTreeNode(root, await tree.getBlock(root))
     if (level === 0 || entries.length > 1) return root

@@ -139,7 +139,7 @@ function enqueue(queue: Cursor[], cursor: Cursor): void {
   const key = cursor.entries[cursor.at]?.key
   if (key === undefined) return
   let low = 0
-  for (let high = queue.length; low < high; ) {
+  for (let high = queue.length; low < high;) {
     const middle = (low + high) >>> 1
     const { entries, at, age } = queue[middle] as Cursor
     if ((compareKeys((entries[at] as NodeEntry).key, key) || age - cursor.age) > 0) low = middle + 1

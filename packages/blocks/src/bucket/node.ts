@@ -151,7 +151,7 @@ export async function splitByLeaf(root: CID, sorted: readonly NodeEntry[], getBl
     const node = level === 0 ? undefined : nodeAt(position, await getBlock(cid))
     if (node === undefined || node.level === 0) ends.push(end)
     else {
-      for (let at = start; at < end; ) {
+      for (let at = start; at < end;) {
         const { key } = sorted[at] as NodeEntry
         const child = countBefore(node.entries, (first) => compareKeys(first, key) <= 0) - 1
         at = await visit(childPosition(position, node, Math.max(0, child)), at)

@@ -105,8 +105,7 @@ export async function baseOf(position: NodePosition, getBlock: GetBlock): Promis
 
 /** An object, or a bucket nested in the directory, whose keys are appended to `key`. */
 export type InBase =
-  | { readonly key: string; object(): Promise<StoredObject> }
-  | { readonly key: string; readonly bucket: CID }
+  { readonly key: string; object(): Promise<StoredObject> } | { readonly key: string; readonly bucket: CID }
 
 /** The type of an entry, read from its block. */
 type EntryType =

@@ -296,7 +296,7 @@ async function* treeEntries(
     nodes.delete(item)
     if (level !== 0) continue
     const isSkipped = (key: string) => isBefore(key, range)
-    for (let i = countBefore(entries, isSkipped); i < entries.length; ) {
+    for (let i = countBefore(entries, isSkipped); i < entries.length;) {
       const entry = entries[i] as NodeEntry
       if (isPast(entry.key, range)) return
       yield entry

@@ -96,8 +96,7 @@ export interface Applied {
 }
 
 export type Decision =
-  | ({ type: 'accepted'; changes: readonly MadeChange[] } & Applied)
-  | { type: 'refused'; error: CairnError }
+  ({ type: 'accepted'; changes: readonly MadeChange[] } & Applied) | { type: 'refused'; error: CairnError }
 
 interface Bucket extends VersionedBucket {
   readonly settings: BucketSettings

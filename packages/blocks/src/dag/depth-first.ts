@@ -88,7 +88,7 @@ function prefetch<T, V>(stack: Stack<T, V>, walk: Walk<T, V>, readAhead: number)
   const { slots } = stack
   const lowest = Math.max(0, slots.length - SCANNED_MAX)
   let at = slots.length
-  for (let count = 0; count < readAhead && at > lowest; ) {
+  for (let count = 0; count < readAhead && at > lowest;) {
     const slot = slots[--at] as Slot<T, V>
     if (walk.isDistant?.(slot.item) === true) break
     if (slot.value === undefined) {

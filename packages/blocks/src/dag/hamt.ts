@@ -163,7 +163,7 @@ function* shard(
   if (depth === levelsOf(BITS)) throw sameHash(entries)
   const links: Link[] = []
   const slotPath: number[] = []
-  for (let from = 0; from < entries.length; ) {
+  for (let from = 0; from < entries.length;) {
     const slot = (entries[from] as Hashed).hash[depth] as number
     let to = from + 1
     while (to < entries.length && (entries[to] as Hashed).hash[depth] === slot) to++

@@ -59,7 +59,7 @@ const CID_TAG = 42
 function linksInCbor(bytes: Uint8Array): Linked[] {
   const links: Linked[] = []
   let isCid = false
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const { major, value, next } = headAt(bytes, at)
     const end = major === BYTES || major === TEXT ? next + value : next
     if (end > bytes.length) badDag('truncated CBOR')

@@ -210,7 +210,7 @@ function decodeMessage({ data, links }: PbNode): Message {
 function addSizes(sizes: number[], value: number | Uint8Array, max: number): void {
   if (typeof value === 'number') sizes.push(value)
   else
-    for (const at = { offset: 0 }; at.offset < value.length && sizes.length <= max; )
+    for (const at = { offset: 0 }; at.offset < value.length && sizes.length <= max;)
       sizes.push(readVarint(value, at))
   if (sizes.length > max) badDag('a file with more sizes than links')
 }

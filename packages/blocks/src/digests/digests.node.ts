@@ -109,7 +109,7 @@ class ThreadDigester implements Digester {
   }
 
   async update(bytes: Uint8Array): Promise<void> {
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       if (this.#failure !== undefined) throw this.#failure
       this.#current ??= { piece: await this.#free(), length: 0, ends: [] }
       const part = bytes.subarray(at, at + PIECE_BYTES - this.#current.length)

@@ -52,7 +52,7 @@ export async function* contentOf(path: string, options: ReadFileOptions): AsyncG
     const size = Number(before.size)
     let sum = wasRecentlyModified(before, openedMs) ? 0 : undefined
     next = readPiece(file, options.memory(pieceBytes(size)), 0)
-    for (let offset = 0; offset < size; ) {
+    for (let offset = 0; offset < size;) {
       const piece = await next
       if (piece.length === 0) throw changed(path)
       offset += piece.length
@@ -106,7 +106,7 @@ async function checkEnd(
 async function sumOf(file: FileHandle, size: number): Promise<number> {
   const buffer = Buffer.allocUnsafeSlow(Math.min(size, CHUNK_BYTES))
   let sum = 0
-  for (let at = 0; at < size; ) {
+  for (let at = 0; at < size;) {
     const piece = await readPiece(file, buffer.subarray(0, size - at), at)
     if (piece.length === 0) break
     sum = crc32(piece, sum)

@@ -19,7 +19,7 @@ export async function readAt(file: FileHandle, start: number, length: number): P
 }
 
 export async function writeAll(file: FileHandle, bytes: Uint8Array, start: number): Promise<void> {
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const { bytesWritten } = await file.write(bytes, done, bytes.length - done, start + done)
     done += bytesWritten
   }

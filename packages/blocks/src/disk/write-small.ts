@@ -30,7 +30,7 @@ export function writeSmall(path: string, part: string, bytes: Uint8Array, mode: 
       // each sync would allocate the file's blocks, and need a journal commit of its own.
       const isHole = isZeros(bytes)
       ftruncateSync(file, isHole ? bytes.length : 0)
-      for (let done = 0; !isHole && done < bytes.length; )
+      for (let done = 0; !isHole && done < bytes.length;)
         done += writeSync(file, bytes, done, bytes.length - done, done)
     } finally {
       closeSync(file)

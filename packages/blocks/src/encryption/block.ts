@@ -130,7 +130,7 @@ export function readText(text: Uint8Array): Decrypted & Trailer {
 /** The accesses in a text, in the order of its links. @throws CairnError BAD_DAG */
 export function accessesIn({ below, form }: { below: Uint8Array; form?: number }): Uint8Array[] {
   const accesses: Uint8Array[] = []
-  for (let at = 0; at < below.length; ) {
+  for (let at = 0; at < below.length;) {
     const hasLength = form === FORMS.node
     const access = hasLength ? accessAfterLength(below, at) : below.subarray(at, at + ACCESS_BYTES)
     accesses.push(access)

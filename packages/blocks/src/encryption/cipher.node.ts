@@ -1,5 +1,5 @@
 /** AES-256-GCM and HMAC on Node, with synchronous OpenSSL calls. `cipher.web.ts` is the browser variant. */
-import { type Cipher, createCipheriv, createDecipheriv, createHmac, type Decipher } from 'node:crypto'
+import { type Cipheriv, createCipheriv, createDecipheriv, createHmac, type Decipheriv } from 'node:crypto'
 import { freeNow } from '../hashing/buffers.ts'
 
 const CIPHER = 'aes-256-gcm'
@@ -70,7 +70,7 @@ export async function decryptKnown(
 }
 
 /** Runs the cipher into `into`. Freeing OpenSSL's output buffers at once saves a third of the time. */
-function runCipher(cipher: Cipher | Decipher, bytes: Uint8Array, into: Uint8Array): void {
+function runCipher(cipher: Cipheriv | Decipheriv, bytes: Uint8Array, into: Uint8Array): void {
   for (let at = 0; at < bytes.length; at += SLICE_BYTES) {
     const output = cipher.update(bytes.subarray(at, at + SLICE_BYTES))
     into.set(output, at)

@@ -76,7 +76,7 @@ async function readableLayers(
   ranges: FoundRange[]
 ): Promise<{ deltas: DeltaBlock[]; tree: CID | undefined }> {
   const deltas: DeltaBlock[] = []
-  for (let cid: CID | undefined = root; cid !== undefined; ) {
+  for (let cid: CID | undefined = root; cid !== undefined;) {
     if (surviving.isLost(cid)) {
       const earlier: CID | undefined = await surviving.rootBefore(cid)
       ranges.push({ from: '', cid, outdated: earlier !== undefined, replacedBy: earlier })

@@ -14,7 +14,7 @@ export function textOfName(bytes: Uint8Array): string {
   const decoded = fromUtf8(bytes)
   if (decoded !== undefined && !RAW.test(decoded)) return decoded
   let text = ''
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const char = charAt(bytes, at)
     text += char ?? String.fromCharCode(RAW_BASE + (bytes[at] as number))
     at += char === undefined ? 1 : toUtf8(char).length

@@ -82,7 +82,7 @@ export async function editPaths(
   checkEdits(edits)
   const label = labelOf(edits) + (retainOnly ? ' (overwritten)' : '')
   let [entry, objects] = [earlier, 0]
-  for (let cursor: Cursor = { index: 0 }; cursor.index < edits.length; ) {
+  for (let cursor: Cursor = { index: 0 }; cursor.index < edits.length;) {
     const batch = await commitBatch(bucket, step, async (tree, isRetry) => {
       const { selected, next } = await select(tree, edits, cursor)
       await checkTargets(tree, selected)

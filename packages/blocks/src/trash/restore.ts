@@ -44,7 +44,7 @@ export async function restoreEntry(bucket: EditedBucket, entry: TrashEntry, into
   const total: Restored = { restored: 0, present: 0, skipped: 0, skippedKeys: [] }
   // Without an edit in between, no key has had other content, and the bucket gets back its earlier root.
   let isUndo = true
-  for (let after: string | undefined; ; ) {
+  for (let after: string | undefined; ;) {
     const batch = await commitBatch(bucket, step, (tree) => {
       isUndo &&= tree.lastStep === entry.id || tree.lastStep === step
       return plan(tree, entry, { folder, after, isUndo })

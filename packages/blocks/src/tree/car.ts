@@ -278,7 +278,7 @@ class Input {
     while (this.#piece.length < length && (await this.#join())) {}
     if (this.#piece.length >= length) return this.#consume(length)
     const parts: Uint8Array[] = []
-    for (let missing = length; missing > 0; ) {
+    for (let missing = length; missing > 0;) {
       if (!(await this.#fill())) badCar('it is truncated')
       const part = this.#consume(Math.min(missing, this.#piece.length))
       parts.push(part)
@@ -292,7 +292,7 @@ class Input {
   }
 
   async #readInto(target: Uint8Array, from = 0): Promise<Uint8Array> {
-    for (let at = from; at < target.length; ) {
+    for (let at = from; at < target.length;) {
       if (!(await this.#fill())) badCar('it is truncated')
       const part = this.#consume(Math.min(target.length - at, this.#piece.length))
       copyInto(target, part, at)
@@ -308,7 +308,7 @@ class Input {
   }
 
   async skip(length: number): Promise<void> {
-    for (let missing = length; missing > 0; ) {
+    for (let missing = length; missing > 0;) {
       if (!(await this.#fill())) badCar('it is truncated')
       missing -= this.#consume(Math.min(missing, this.#piece.length)).length
     }

@@ -90,7 +90,7 @@ async function* split(
   }
   for await (const chunk of source) {
     const piece = pieceBytes(chunk)
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       if (end === buffer.length) {
         buffer.copyWithin(0, start, end)
         end -= start

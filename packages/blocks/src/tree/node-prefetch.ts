@@ -71,7 +71,7 @@ export function prefetchNodes(getBlock: GetBlock): NodePrefetch {
   const refill = (): void => {
     const available = Math.min(IN_FLIGHT_MAX - inFlight, BUFFERED_MAX - buffered.count)
     if (isStopped || 2 * available < IN_FLIGHT_MAX || buffered.bytes > BUFFERED_BYTES_MAX) return
-    for (let remaining = available; remaining > 0 && queued.length > 0; ) {
+    for (let remaining = available; remaining > 0 && queued.length > 0;) {
       const one = queued.shift() as DiscoveredNode
       if (discovered.get(one.key) !== one) continue
       remaining--

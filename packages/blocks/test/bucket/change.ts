@@ -1,6 +1,6 @@
 // limit: 300 s
 import { decode, encode } from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UnixFS } from 'ipfs-unixfs'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

@@ -1,6 +1,6 @@
 // limit: 180 s
 import { decode, encode } from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,6 +1,6 @@
 /** The rules of versioning, object lock and quota, against a model with a list of versions per key. */
 import type { BatchOutcome } from '@cairn/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {

@@ -1,5 +1,5 @@
 import { BLOCK_BYTES_MAX, blockKey, slotOf } from '@cairn/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { base16, base16upper } from 'multiformats/bases/base16'
 import { base32upper } from 'multiformats/bases/base32'
 import { base36, base36upper } from 'multiformats/bases/base36'

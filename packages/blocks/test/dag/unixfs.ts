@@ -1,6 +1,6 @@
 import { CairnError } from '@cairn/core'
 import * as dagPb from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UnixFS } from 'ipfs-unixfs'
 import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'

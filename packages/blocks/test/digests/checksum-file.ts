@@ -1,6 +1,6 @@
 /** Checksum files in the exact output format of each tool. */
 import { CairnError } from '@cairn/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { parseSums } from '../../src/digests/checksum-file.ts'

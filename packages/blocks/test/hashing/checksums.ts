@@ -1,5 +1,5 @@
 import { hash, randomBytes } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paged } from '../../src/hashing/buffers.ts'

@@ -38,7 +38,7 @@ async function forcedBy(act: () => void): Promise<number> {
 /** Allocates until a semi-space has this size. */
 async function allocateUntil(mebibytes: number, circumstance: () => string): Promise<void> {
   let kept: object[] = []
-  for (const endMs = Date.now() + 20_000; size() < mebibytes; ) {
+  for (const endMs = Date.now() + 20_000; size() < mebibytes;) {
     assert.ok(Date.now() < endMs, `${size()} MiB ${circumstance()}`)
     kept = Array.from({ length: 100_000 }, (_, i) => ({ i, kept: kept.length }))
     await new Promise((resolve) => setImmediate(resolve))

@@ -2,7 +2,7 @@
 // own process
 import { BLOCK_BYTES_MAX, CairnError, concat, pick, seeded } from '@cairn/core'
 import { CarReader, CarWriter } from '@ipld/car'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { CID } from 'multiformats/cid'
 import * as Digest from 'multiformats/hashes/digest'
 import { suite } from 'uvu'
@@ -46,7 +46,7 @@ async function read(source: Uint8Array[]): Promise<Block[]> {
 function cut(bytes: Uint8Array, most: number, seed = 1): Uint8Array[] {
   const random = seeded(seed)
   const pieces: Uint8Array[] = []
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const length = 1 + pick(random, most)
     pieces.push(bytes.subarray(at, at + length))
     at += length

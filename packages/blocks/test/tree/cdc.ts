@@ -86,7 +86,7 @@ test('the boundaries are the specified ones, however the input arrives', async (
     // Each piece overwrites the previous one, as when a file is read.
     function* pieces(): Generator<Uint8Array> {
       const reused = new Uint8Array(5 * MIB)
-      for (let at = 0; at < size; ) {
+      for (let at = 0; at < size;) {
         const piece = file.subarray(at, at + pick(random, pick(random, 4) === 0 ? 5 * MIB : 100 * KIB))
         reused.set(piece)
         yield reused.subarray(0, piece.length)

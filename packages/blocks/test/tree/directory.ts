@@ -1,6 +1,6 @@
 // limit: 180 s
 import { encode } from '@ipld/dag-pb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { UnixFS } from 'ipfs-unixfs'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,7 +1,7 @@
 // limit: 180 s
 // own process
 import { seeded } from '@cairn/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CHUNK_BYTES, cidOf, fileBlocks } from '../../src/index.ts'

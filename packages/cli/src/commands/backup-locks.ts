@@ -4,6 +4,7 @@ import {
   lockedAmong,
   removedLockedStates,
   restoreLockedState,
+  type StateOfLock,
   withFileBytes
 } from '@cairn/backup'
 import type { Command } from 'commander'
@@ -46,10 +47,16 @@ export async function reportLockedStates(
     out.info(`Locked against theft: ${plural(locked.length, 'state')}, up to ${safe(newest.name)}.`)
 }
 
+type RemovedState = StateOfLock & Record<'incomplete' | 'lost' | 'removed', boolean>
+
 /**
  * The rows that `backup ls NAME` adds to these. The original of a rewritten state is not listed beside it.
  */
-export async function removedStateRows(session: Session, name: string, listed: readonly { name: string }[]) {
+export async function removedStateRows(
+  session: Session,
+  name: string,
+  listed: readonly { name: string }[]
+): Promise<RemovedState[]> {
   const removed = (await removedLockedStates(await session.client(), session.signal)).get(name) ?? []
   const unlisted = removed.filter((state) => !listed.some((other) => other.name === state.name))
   const sized = await withFileBytes(session, unlisted)

@@ -237,13 +237,13 @@ async function run(session: Session, paths: string[], command: Command): Promise
   const { every, ...flags } = flagsOf(command)
   if (flags.dryRun === true) return runDry(session, paths, flags)
   if (every === undefined) return runBackup(session, paths, flags)
-  for (let failures = 0; ; ) {
+  for (let failures = 0; ;) {
     const started = now()
     failures = SAVED.includes(await runBackup(session.renewed(), paths, flags)) ? 0 : failures + 1
     const since = failures === 0 ? started : now()
     const nextMs = delayAfter(failures, every)
     out.info(`${failures === 0 ? 'next backup' : 'retrying'} in ${duration(leftOf(nextMs, since, now()))}`)
-    for (let leftMs = 1; leftMs > 0; ) {
+    for (let leftMs = 1; leftMs > 0;) {
       leftMs = leftOf(nextMs, since, now())
       await wait(Math.min(leftMs, POLL_MS), undefined, { signal })
     }

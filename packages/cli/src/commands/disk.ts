@@ -92,7 +92,7 @@ async function untilDrained(
   client: Client,
   initial: DiskStatus
 ): Promise<DiskStatus> {
-  for (let disk = initial; ; ) {
+  for (let disk = initial; ;) {
     const { path, state, blocks, moving, problem } = disk
     if (state === 'drained') return disk
     const isInProgress = state === 'draining' || state === 'read-only'

@@ -19,8 +19,7 @@ export interface PinSelection {
 }
 
 export type RootToRemove =
-  | { type: 'name'; ref: RefState }
-  | { type: 'pins'; pins: readonly Pin[]; selection: PinSelection }
+  { type: 'name'; ref: RefState } | { type: 'pins'; pins: readonly Pin[]; selection: PinSelection }
 
 export const permanentOption = (): Option =>
   new Option('--permanent', 'skip the trash, so that the space is freed')

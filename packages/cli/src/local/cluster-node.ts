@@ -122,7 +122,7 @@ export async function startNode(
     http: await freePort((options.port ?? HTTP_PORT) + k - 1),
     s3: hasS3 ? await freePort((options.s3Port ?? S3_PORT) + k - 1) : 0
   }
-  for (let ports: Ports = usual; ; ) {
+  for (let ports: Ports = usual; ;) {
     try {
       return await startAt(ports, { k, home, invite }, { ...options, s3: hasS3 })
     } catch (error) {

@@ -34,7 +34,9 @@ export function newerNode(): string | undefined {
 function installedNode(folder: string): string | undefined {
   const isComplete = () => existsSync(binaryIn(folder)) && existsSync(join(folder, COMPLETION_MARKER))
   if (!isComplete() && hasGlibc()) {
-    process.stderr.write(`fetching Node ${VERSION} for cairn, since this is ${process.versions.node} (once)\n`)
+    process.stderr.write(
+      `fetching Node ${VERSION} for cairn, since this is ${process.versions.node} (once)\n`
+    )
     download(folder)
   }
   return isComplete() ? binaryIn(folder) : undefined

@@ -34,7 +34,7 @@ const IDLE_WAIT_MS = 60_000
  */
 async function untilResponsive(): Promise<void> {
   const untilMs = performance.now() + IDLE_WAIT_MS
-  for (let lagMs = LAG_MAX_MS; lagMs >= LAG_MAX_MS && performance.now() < untilMs; ) {
+  for (let lagMs = LAG_MAX_MS; lagMs >= LAG_MAX_MS && performance.now() < untilMs;) {
     const sinceMs = performance.now()
     await wait(LAG_MAX_MS)
     lagMs = performance.now() - sinceMs - LAG_MAX_MS

@@ -1,6 +1,6 @@
 import { parseDagPath } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {

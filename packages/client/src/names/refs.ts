@@ -91,7 +91,7 @@ async function ownersToList(
 export function readsFrom(get: Refs['get']): Pick<Refs, 'watch' | 'resolve'> {
   return {
     async *watch(name, options = {}) {
-      for (let last: string | undefined; ; ) {
+      for (let last: string | undefined; ;) {
         options.signal?.throwIfAborted()
         const current = await undefinedIfNotFound(get(name, options))
         if (current !== undefined && current.hash !== last) yield current

@@ -23,6 +23,7 @@ export function listOf<T>(begin: () => AsyncGenerator<T, void, undefined>): List
     return: (value) => generator().return(value),
     throw: (error) => generator().throw(error),
     [Symbol.asyncIterator]: () => list,
+    [Symbol.asyncDispose]: async () => void (await generator().return()),
     [Symbol.toStringTag]: 'List'
   }
   return list

@@ -240,7 +240,7 @@ async function readLine(connection: Connection, bytesMax: number): Promise<strin
 
 async function readHead(connection: Connection): Promise<{ status: number; headers: HeaderFields }> {
   let head = ''
-  for (let end = -1; end < 0; ) {
+  for (let end = -1; end < 0;) {
     await awaitMore(connection)
     const previous = head.length
     head += textOf(connection.buffered.subarray(0, HEAD_BYTES_MAX))

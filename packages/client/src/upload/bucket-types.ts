@@ -72,8 +72,7 @@ export interface WatchOptions extends Signalled {
 
 /** `revision` is opaque text that identifies the value, for `known`. */
 export type KeyChange =
-  | { type: 'put'; key: string; info: KeyInfo; revision: string }
-  | { type: 'delete'; key: string }
+  { type: 'put'; key: string; info: KeyInfo; revision: string } | { type: 'delete'; key: string }
 
 export interface Bucket {
   /**

@@ -28,7 +28,7 @@ export async function withFailover<T>(upload: Upload, work: (node: NodeAt) => Pr
   let lastAliveMs: number | undefined // a BUSY response proves that the node is alive
   const failures = new Map<NodeAt, CairnError>()
   let busy = 0
-  for (let round = 0; ; ) {
+  for (let round = 0; ;) {
     const { node } = upload
     try {
       return await work(node)

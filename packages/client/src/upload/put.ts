@@ -157,7 +157,7 @@ function newMeter(known: number | undefined): Meter {
       change()
     },
     async *progress() {
-      for (let seen = -1; ; ) {
+      for (let seen = -1; ;) {
         if (seen !== version) {
           seen = version
           yield snapshot()

@@ -55,7 +55,7 @@ async function resend(upload: Upload, node: NodeAt, cids: readonly CID[]): Promi
 
 function cidsOf(bytes: Uint8Array): CID[] {
   const cids: CID[] = []
-  for (let rest = bytes; rest.length > 0 && cids.length < BATCH_BLOCKS; ) {
+  for (let rest = bytes; rest.length > 0 && cids.length < BATCH_BLOCKS;) {
     const [cid, more] = CID.decodeFirst(rest)
     cids.push(cid)
     rest = more

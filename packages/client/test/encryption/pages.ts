@@ -60,7 +60,7 @@ function backupsOf(initial: readonly (readonly [string, Uint8Array])[]) {
   }
   const readerWith = (secret = SECRET) => createDecryptingReader(getStored, [secret])
   const store = async (upload: UploadBlocks) => {
-    for (let addedBytes = 0, fileBytes = 0; ; ) {
+    for (let addedBytes = 0, fileBytes = 0; ;) {
       const { done, value } = await upload.next()
       if (done === true) return { root: value.cid, addedBytes, fileBytes }
       fileBytes += value.fileBytes ?? 0

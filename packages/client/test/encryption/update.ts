@@ -28,7 +28,7 @@ for (const isCompressed of [true, false]) {
         onFile: (path, file, digests) => known.set(path.join('/'), { ...file, digests })
       })
       const upload = encrypted(() => plain, SECRET, { stored, compresses: async () => isCompressed })
-      for (let leaves = 0; ; ) {
+      for (let leaves = 0; ;) {
         const { done, value } = await upload.next()
         if (done === true) return { root: value.cid, leaves }
         blocks.set(`${value.cid}`, value.bytes.slice())

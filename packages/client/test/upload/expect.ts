@@ -1,6 +1,6 @@
 import { DIGEST_NAMES, type Digested, digestsOf, parseCid } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { expectation } from '../../src/upload/expect.ts'

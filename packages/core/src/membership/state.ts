@@ -132,8 +132,7 @@ export function onlineMember({ table }: Membership, id: PeerId): Member | undefi
  * peer has dialled from a public address, which proves this member dialable.
  */
 export type ConnectionPath =
-  | { type: 'lan' | 'direct' | 'inbound' | 'punched' }
-  | { type: 'relayed'; relay: PeerId }
+  { type: 'lan' | 'direct' | 'inbound' | 'punched' } | { type: 'relayed'; relay: PeerId }
 
 /** A way to connect to a peer. */
 export type DialRoute =

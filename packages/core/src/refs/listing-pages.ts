@@ -60,7 +60,7 @@ function* merged(first: Iterable<string>, second: readonly string[]): Generator<
 /** The sorted ids after a cursor, which is found by bisection. */
 function* idsAfter(ids: readonly string[], after: string): Generator<string> {
   let low = 0
-  for (let high = ids.length; low < high; ) {
+  for (let high = ids.length; low < high;) {
     const middle = (low + high) >> 1
     if ((ids[middle] as string) > after) high = middle
     else low = middle + 1

@@ -1,5 +1,5 @@
 // limit: 180 s
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { queueList, requestListings } from '../../src/anti-entropy/listing.ts'

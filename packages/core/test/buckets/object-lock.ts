@@ -1,5 +1,5 @@
 /** The agreed time, and the guard on the ref of a bucket with rules. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CairnError } from '../../src/base/errors.ts'

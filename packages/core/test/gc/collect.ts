@@ -543,7 +543,7 @@ collect('an unclaimed block is listed at most twice and queried once per holder'
   const count = 1_000
   const state = createCollector(peer(0), RUN_ID, CONFIG)
   const { held, counts, perform } = countingDisk(count)
-  for (let nowMs = 0; held.size > 0 && nowMs < 2 * collectGraceMs; ) {
+  for (let nowMs = 0; held.size > 0 && nowMs < 2 * collectGraceMs;) {
     const actions = collectTick(state, HOLDERS, nowMs)
     for (const action of actions) actions.push(...perform(state, action, nowMs))
     nowMs = Math.max(nowMs + 1, collectDeadline(state))

@@ -9,7 +9,7 @@ const OTHERS = ['a', 'b', 'c', 'd', 'e', 'f']
 /** Only the responsive members answer probes. Returns all actions. */
 function runFor(self: Context, ms: number, responsive: string[]): MembershipAction[] {
   const all: MembershipAction[] = []
-  for (const untilMs = self.nowMs + ms; self.nowMs < untilMs; ) {
+  for (const untilMs = self.nowMs + ms; self.nowMs < untilMs;) {
     const actions = self.runTo(self.nowMs + 100)
     all.push(...actions, ...answer(self, actions, responsive))
   }

@@ -8,7 +8,7 @@ import {
   type MembershipAction,
   siteOf
 } from '@cairn/core'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import {

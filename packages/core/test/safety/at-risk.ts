@@ -69,7 +69,7 @@ atRisk('each page continues the previous one and fits a message', () => {
   const own = createSurveys(peer(1))
   const partitions = partitionsTo(700)
   const seen: BlockKey[] = []
-  for (let from: number | undefined = 0; from !== undefined; ) {
+  for (let from: number | undefined = 0; from !== undefined;) {
     const [page] = listFor(own, startSurvey(own, broadcast(partitions), askOf(peer(1), from)), () => 3)
     assert.ok(page?.type === 'at-risk-listed' && page.keys !== undefined)
     assert.ok(page.keys.length <= DATA_LIMITS.inquiryKeys)

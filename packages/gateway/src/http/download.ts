@@ -92,7 +92,7 @@ const shorterThanRecorded = () => new CairnError('BAD_DAG', 'the file is shorter
 export async function sendRange(res: ServerResponse, download: Download): Promise<void> {
   const { range, size, signal } = download
   res.emit(SELF_LIMITED)
-  for (let start = range.start, wasStalled = false; start <= range.end; ) {
+  for (let start = range.start, wasStalled = false; start <= range.end;) {
     const memoryFor = (blocks: number): number =>
       size <= SLICE_BYTES ? 0 : Math.min(size, range.end - start + MIB, (blocks + 2) * MIB)
     const isWide: boolean = !wasStalled && isPlentiful(memoryFor(WIDE_BLOCKS))
@@ -134,7 +134,7 @@ async function sendBurst(
   const { pieces, held } = read()
   for await (const piece of pieces) {
     if (!res.headersSent) res.writeHead(status, headers)
-    for (let at = 0; at < piece.length; ) {
+    for (let at = 0; at < piece.length;) {
       const { bytes, onFlushed } = socketPiece(res, piece, at)
       at += bytes.length
       sent += bytes.length

@@ -12,7 +12,7 @@ export async function* fillWhileIdle<T>(
   let wake = (_idle: typeof IDLE): void => {}
   const timer = setInterval(() => wake(IDLE), everyMs)
   try {
-    for (let pending = items.next(); ; ) {
+    for (let pending = items.next(); ;) {
       timer.refresh()
       const next = await new Promise<IteratorResult<T> | typeof IDLE>((resolve, reject) => {
         wake = resolve

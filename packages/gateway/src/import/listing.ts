@@ -41,7 +41,7 @@ export const unquoted = (etag = ''): string => etag.replaceAll('"', '')
 export async function* listSource(lister: Lister, start: Query = {}): AsyncGenerator<SourceVersion, void> {
   const { connection, isVersioned, pageEntries } = lister
   const kind = isVersioned ? { versions: '' } : { 'list-type': '2' }
-  for (let position: Query = {}; ; ) {
+  for (let position: Query = {}; ;) {
     const query = { ...kind, 'encoding-type': 'url', 'max-keys': `${pageEntries}`, ...start, ...position }
     const page = readXml(await connection.read({ query }))
     const truncated = childText(page, 'IsTruncated')

@@ -4,7 +4,7 @@
  * bounded.
  */
 import { X509Certificate } from 'node:crypto'
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
+import { type ELDHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
 import { CairnError, hasField, hasOneOwner } from '@cairn/core'
 import type { CairnNode, Counters, Mirror, NodeStatus, PeerInfo, RefRecordView, Verdict } from '@cairn/node'
 import { type Durations, observe } from '../http/histogram.ts'
@@ -39,7 +39,7 @@ export interface Metrics {
 
 /** Sampling starts with the first scrape. */
 export function createMetrics(node: CairnNode, options: MetricsOptions = {}): Metrics {
-  let loop: IntervalHistogram | undefined
+  let loop: ELDHistogram | undefined
   const { tls, schedules = async () => [] } = options
   const [listNames, bucketMetrics] = [cachedNames(node), createBucketMetrics(node)]
   const durations: Durations = new Map()
@@ -97,7 +97,7 @@ function cachedNames(node: CairnNode): () => Promise<RefRecordView[] | undefined
   }
 }
 
-function monitorLoopDelay(): IntervalHistogram {
+function monitorLoopDelay(): ELDHistogram {
   const loop = monitorEventLoopDelay({ resolution: LOOP_SAMPLE_MS })
   loop.enable()
   return loop
@@ -320,10 +320,10 @@ function certificateMetric(certificate: TlsCertificate | undefined): Metric {
 }
 
 /** Process metrics, under their conventional Prometheus names. */
-function processMetrics(loop: IntervalHistogram | undefined): Metric[] {
+function processMetrics(loop: ELDHistogram | undefined): Metric[] {
   const { user, system } = process.cpuUsage()
   const lateS = (quantile: number): number => {
-    const ms = (loop as IntervalHistogram).percentile(quantile * 100) / 1e6
+    const ms = (loop as ELDHistogram).percentile(quantile * 100) / 1e6
     return Math.max(0, ms - LOOP_SAMPLE_MS) / 1_000
   }
   const late: Sample[] = loop?.count ? LOOP_QUANTILES.map((quantile) => [{ quantile }, lateS(quantile)]) : []

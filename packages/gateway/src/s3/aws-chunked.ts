@@ -42,7 +42,7 @@ async function* readPieces(source: Source, chain: Chain | undefined): AsyncGener
   for (;;) {
     const { size, signature } = parseHead(await source.line())
     const hash = chain && createHash('sha256')
-    for (let left = size; left > 0; ) {
+    for (let left = size; left > 0;) {
       const bytes = await source.some(left)
       left -= bytes.length
       hash?.update(bytes)

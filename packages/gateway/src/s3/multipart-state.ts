@@ -115,7 +115,7 @@ async function* objectsWithPrefix(
   prefix: string,
   start?: string
 ): AsyncGenerator<StoredObject> {
-  for (let after = start; ; ) {
+  for (let after = start; ;) {
     const page = await buckets.page(bucket, { prefix, limit: PAGE, ...(after ? { after } : {}) })
     for (const entry of page.entries) if ('key' in entry) yield entry
     const last = page.entries.at(-1)
@@ -204,7 +204,7 @@ async function applyIfOpen(buckets: Buckets, bucket: string, change: Change): Pr
 
 async function idsOfParts(buckets: Buckets, bucket: string): Promise<Set<string>> {
   const ids = new Set<string>()
-  for (let after = PARTS, more = true; more; ) {
+  for (let after = PARTS, more = true; more;) {
     const page = await buckets.page(bucket, { prefix: PARTS, delimiter: '\0', after, limit: PAGE })
     for (const entry of page.entries) {
       if ('key' in entry) continue

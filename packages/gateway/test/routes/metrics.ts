@@ -179,7 +179,7 @@ metrics('a scrape reads only the counters of changed buckets, and survives a los
   }
   const becomes = async (expected: object) => {
     // A scrape does not wait for a slow read.
-    for (let left = 20; left > 0 && !isDeepStrictEqual(await sizes(), expected); ) left--
+    for (let left = 20; left > 0 && !isDeepStrictEqual(await sizes(), expected);) left--
     assert.equal(await sizes(), expected)
   }
   try {

@@ -1,5 +1,5 @@
 import { createSum } from '@cairn/blocks/hashing'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ALGORITHMS, type Algorithm, combineChecksums } from '../../src/s3/checksums.ts'

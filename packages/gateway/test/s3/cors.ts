@@ -1,7 +1,7 @@
 /** CORS rules and bucket tags, and the number of quorum reads that settings cost. */
 // limit: 180 s
 import type { CorsRule } from '@cairn/blocks'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkCors, readCors, writeCors } from '../../src/s3/cors-rules.ts'

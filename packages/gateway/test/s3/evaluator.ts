@@ -1,5 +1,5 @@
 /** The evaluator against the rules of 0.5.0, and the policy parser on generated input. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { canonicalBucket } from '../../src/s3/address.ts'

@@ -1,7 +1,7 @@
 /** Lifecycle rules in S3: their XML, the expiry header, and the abort of unfinished uploads. */
 import type { LifecycleRule as SdkRule } from '@aws-sdk/client-s3'
 import type { LifecycleRule } from '@cairn/blocks'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { checkLifecycle, readLifecycle, writeLifecycle } from '../../src/s3/lifecycle-rules.ts'

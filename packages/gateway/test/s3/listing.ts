@@ -37,7 +37,7 @@ listing('both listing versions paginate keys in UTF-8 byte order', async () => {
       const encoding = EncodingType === undefined ? {} : { EncodingType }
       const decoded = (key = ''): string => (EncodingType === undefined ? key : decodeURIComponent(key))
       const found: string[] = []
-      for (let ContinuationToken: string | undefined, more = true; more; ) {
+      for (let ContinuationToken: string | undefined, more = true; more;) {
         const after = ContinuationToken === undefined ? {} : { ContinuationToken }
         const page = await s3.client.send(
           new ListObjectsV2Command({ Bucket, MaxKeys: 3, ...after, ...encoding })
@@ -48,7 +48,7 @@ listing('both listing versions paginate keys in UTF-8 byte order', async () => {
       }
       assert.equal(found, keys)
       const old: string[] = []
-      for (let Marker = '', more = true; more; ) {
+      for (let Marker = '', more = true; more;) {
         const page = await s3.client.send(new ListObjectsCommand({ Bucket, MaxKeys: 3, Marker, ...encoding }))
         old.push(...(page.Contents ?? []).map(({ Key }) => decoded(Key)))
         Marker = decoded(page.NextMarker)
@@ -64,7 +64,7 @@ listing('a delimiter groups keys into common prefixes, also across pages', async
     await fill(s3, ['a/1/x', 'a/1/y', 'a/2', 'a/3/z', 'b'])
     const ask = { Bucket, Prefix: 'a/', Delimiter: '/', MaxKeys: 1 }
     const found: (string | undefined)[] = []
-    for (let ContinuationToken: string | undefined, more = true; more; ) {
+    for (let ContinuationToken: string | undefined, more = true; more;) {
       const after = ContinuationToken === undefined ? {} : { ContinuationToken }
       const page = await s3.client.send(new ListObjectsV2Command({ ...ask, ...after }))
       found.push(...(page.CommonPrefixes ?? []).map(({ Prefix }) => Prefix))

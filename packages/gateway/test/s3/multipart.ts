@@ -185,7 +185,7 @@ multipart(
     for (const key of keys) await client.send(new CreateMultipartUploadCommand({ Bucket, Key: key }))
     const listed: string[] = []
     let markers: { KeyMarker?: string; UploadIdMarker?: string } = {}
-    for (let more = true; more; ) {
+    for (let more = true; more;) {
       const page = await client.send(new ListMultipartUploadsCommand({ Bucket, MaxUploads: 2, ...markers }))
       listed.push(...(page.Uploads ?? []).map(({ Key: key = '' }) => key))
       more = page.IsTruncated === true

@@ -2,7 +2,7 @@
 // limit: 180 s
 import { createHmac, randomBytes } from 'node:crypto'
 import { connect } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Client } from 'minio'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'

@@ -1,5 +1,5 @@
 /** Bucket policies, ACLs and the public access block. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { matchesWildcard } from '../../src/s3/wildcard.ts'

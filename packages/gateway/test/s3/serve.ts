@@ -35,7 +35,7 @@ function hollowFiles(onQuarter: () => void): Files {
       return { ...(await memory.put(nothing())), size }
     },
     async *get(_, { range = { start: 0, end: OBJECT_MIB * MIB - 1 } } = {}) {
-      for (let offset = range.start; offset <= range.end; ) {
+      for (let offset = range.start; offset <= range.end;) {
         // A new buffer, so that it counts for as long as it is held.
         const piece = Buffer.alloc(Math.min(MIB, range.end + 1 - offset))
         offset = advance(offset, piece.length)

@@ -12,7 +12,7 @@ export function manualClock(): Clock & { advance(ms: number): void } {
       return () => void timers.delete(timer)
     },
     advance(ms) {
-      for (const endMs = nowMs + ms; nowMs < endMs; ) {
+      for (const endMs = nowMs + ms; nowMs < endMs;) {
         nowMs++
         for (const timer of timers) if (nowMs % timer.ms === 0) timer.tick()
       }

@@ -42,7 +42,7 @@ export function mergeCredentialFork(shell: CredentialForksDeps, buckets: Buckets
 async function entriesOf(page: (options: PageOptions) => Promise<Page>): Promise<StoredObject[]> {
   const all: StoredObject[] = []
   for (const prefix of CREDENTIAL_PREFIXES) {
-    for (let after: string | undefined = ''; after !== undefined; ) {
+    for (let after: string | undefined = ''; after !== undefined;) {
       const { entries, more }: Page = await page({ prefix, limit: CREDENTIALS_MAX, ...(after && { after }) })
       all.push(...entries.filter((entry) => 'key' in entry))
       after = more ? all.at(-1)?.key : undefined

@@ -105,7 +105,7 @@ function missingBlockFinder(shell: BlockScanDeps, { signal, onGap, confirmMissin
     const keys = all.filter((key) => !sleeping.has(key))
     await throttle()
     let rest: BlockKey[] = []
-    for (const groups = [...Map.groupBy(keys, holderOf)]; groups.length > 0; )
+    for (const groups = [...Map.groupBy(keys, holderOf)]; groups.length > 0;)
       rest.push(...(await Promise.all(groups.splice(0, HOLDERS_AT_ONCE).map(askHolder))).flat())
     let silent: PeerId[] = []
     for (let i = 0; i < FULL_INQUIRIES && rest.length > 0; i++) {

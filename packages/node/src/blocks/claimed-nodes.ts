@@ -58,7 +58,7 @@ export async function claimedNodes(shell: ClaimedNodesDeps, claimant: string): P
     return answer === undefined ? { keys: [], next: SLOTS } : decode(response, answer)
   }
   for (const peer of [shell.id, ...otherNodes(shell).online]) {
-    for (let slot = 0; slot < SLOTS; ) {
+    for (let slot = 0; slot < SLOTS;) {
       const { keys, next } = await ask(peer, slot)
       for (const key of keys) found.add(key)
       slot = Math.max(next, slot + 1)

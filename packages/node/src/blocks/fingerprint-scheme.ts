@@ -48,7 +48,7 @@ export async function firstSummaries(
   const options = { scheme: ownScheme(network, isUpgrading), secret: sumSecret(network) }
   const summaries: SlotSummary[] = []
   const untilMs = monotonicMs() + FIRST_READ_MS_MAX
-  for (let hasMore = true; hasMore && monotonicMs() < untilMs; ) {
+  for (let hasMore = true; hasMore && monotonicMs() < untilMs;) {
     const piece = await store.changes(PIECE, options).catch(() => []) // the running node retries, and logs it
     summaries.push(...piece)
     hasMore = piece.length === PIECE

@@ -42,7 +42,7 @@ export async function lostAmong(
       if (!isUnreadable(error)) throw error
       lost.push(cid)
     })
-  for (const left = [...unclaimed.values()]; left.length > 0; )
+  for (const left = [...unclaimed.values()]; left.length > 0;)
     await Promise.all(left.splice(0, READS_AT_ONCE).map(read))
   const names = offline.filter((peer) => !gone.includes(peer)).map((peer) => shell.nameOf(peer))
   if (lost.length === 0 || names.length === 0) return lost

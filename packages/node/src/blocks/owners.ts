@@ -16,7 +16,7 @@ export async function* blocksIn(store: Store, first: number, end: number): Async
     const lists = await store.lists(slots, SLOT_BLOCKS)
     yield [...lists.values()].flat()
     for (const [slot, list] of lists) {
-      for (let page = list; page.length === SLOT_BLOCKS; ) {
+      for (let page = list; page.length === SLOT_BLOCKS;) {
         page = await store.list(slot, { after: (page.at(-1) as BlockHead).key, limit: SLOT_BLOCKS })
         yield page
       }

@@ -166,7 +166,7 @@ export function startSummaries(
   const read = async (): Promise<void> => {
     dirty = false
     wasLarge = false
-    for (let throttled = 0; !stopped; ) {
+    for (let throttled = 0; !stopped;) {
       const startedMs = nowMs()
       const current = options?.()
       const scheme = current?.scheme ?? 'sorted'

@@ -84,7 +84,7 @@ export function startFolds(
   const foldIdle = async ({ name, root, metadata }: RefRecord): Promise<void> => {
     if (!(await isDelta(CID.decode(root as Uint8Array)))) return
     if (fieldOf(metadata, 'log') && (await runTask(log.read(name)))?.log?.entries.length) return
-    for (let ref = await latest(name); await isDelta(ref.root); ) {
+    for (let ref = await latest(name); await isDelta(ref.root);) {
       const before = ref
       await step(name)
       ref = await latest(name)

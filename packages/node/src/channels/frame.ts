@@ -349,7 +349,7 @@ async function readPacked(
  */
 async function readParts(channel: ByteChannel, lengths: readonly number[]): Promise<Uint8Array[]> {
   const parts: Uint8Array[] = []
-  for (let from = 0; from < lengths.length; ) {
+  for (let from = 0; from < lengths.length;) {
     let to = from
     let together = 0
     while (to < lengths.length && together + (lengths[to] as number) <= SHARED_BUFFER_BYTES_MAX)

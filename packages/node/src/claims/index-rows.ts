@@ -30,7 +30,7 @@ export function encodeRow(row: IndexRow): Buffer {
 export function decodeRow(bytes: Buffer): IndexRow {
   if (bytes[0] === COUNT) return bytes.readUInt32BE(1)
   const ids: string[] = []
-  for (let at = 1; at < bytes.length; ) {
+  for (let at = 1; at < bytes.length;) {
     const end = at + 1 + bytes.readUInt8(at)
     ids.push(bytes.toString('hex', at + 1, end))
     at = end

@@ -119,7 +119,7 @@ function outageOf(shell: ClaimCheckDeps): string | undefined {
 /** Only its owner can claim a friend's block again, so the owners get some time to upgrade too. */
 async function waitForFriends(shell: ClaimCheckDeps, signal: AbortSignal): Promise<void> {
   const checked = new Set<string>()
-  for (const untilMs = performance.now() + FRIENDS_WAIT_MS; performance.now() < untilMs; ) {
+  for (const untilMs = performance.now() + FRIENDS_WAIT_MS; performance.now() < untilMs;) {
     const { online, offline } = allPeers(shell)
     const { answers } = await queryNodes(
       shell,

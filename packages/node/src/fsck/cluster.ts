@@ -108,7 +108,7 @@ export function clusterOf(shell: ClusterDeps): Cluster {
       }
     },
     async scan(onBlocks) {
-      for (let cursors = toAll<Cursor>({ slot: 0, after: undefined }); cursors.size > 0; ) {
+      for (let cursors = toAll<Cursor>({ slot: 0, after: undefined }); cursors.size > 0;) {
         const pages = await nextPages(cursors)
         cursors = new Map()
         for (const [peer, { blocks, next }] of pages) {
@@ -119,7 +119,7 @@ export function clusterOf(shell: ClusterDeps): Cluster {
     },
     async lookUp(keys) {
       const found = new Map<BlockKey, StoredBlock>()
-      for (let wanted = toAll([...keys]); wanted.size > 0; ) {
+      for (let wanted = toAll([...keys]); wanted.size > 0;) {
         const rest = new Map<PeerId, BlockKey[]>()
         for (const [peer, blocks] of await query(LOOK_UP, wanted)) {
           for (const { key, held, claims } of blocks) {

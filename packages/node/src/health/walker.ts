@@ -136,7 +136,7 @@ export function createWalker(
       const requestedMs = performance.now()
       const known = () => (latest?.token === token ? latest : undefined)
       if (running?.isBackground === true) running.abort.abort()
-      for (let hasStarted = false; !hasStarted && requestedMs >= (known()?.repeatAtMs ?? 0); ) {
+      for (let hasStarted = false; !hasStarted && requestedMs >= (known()?.repeatAtMs ?? 0);) {
         shell.usable()
         hasStarted = running === undefined
         running ??= start(token, false)

@@ -93,7 +93,7 @@ export const KEY_ROWS: RowFormat<BlockKey> = {
   },
   *decode(bytes) {
     const keys = new Set<BlockKey>()
-    for (let at = 0; at < bytes.length; ) {
+    for (let at = 0; at < bytes.length;) {
       const end = at + 1 + (bytes[at] as number)
       if (end > bytes.length) break
       keys.add(toHex(bytes.subarray(at + 1, end)) as BlockKey)

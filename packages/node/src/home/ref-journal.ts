@@ -138,7 +138,7 @@ export function createRefJournal(
     counters.bytesAppended += bytes.length
     counters.syncs++
     await withDiskReserve(directory, async () => {
-      for (let done = 0; done < bytes.length; ) {
+      for (let done = 0; done < bytes.length;) {
         done += (await handle.write(bytes, done, bytes.length - done, size + done)).bytesWritten
         sizes.set(present, size + done)
       }

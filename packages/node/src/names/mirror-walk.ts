@@ -226,7 +226,7 @@ export async function freeRest(
 ): Promise<number> {
   const claimant = mirrorClaimant(shell, id)
   let freed = 0
-  for (let fromSlot: number | undefined = 0; fromSlot !== undefined; ) {
+  for (let fromSlot: number | undefined = 0; fromSlot !== undefined;) {
     signal.throwIfAborted()
     const page = await shell.store.listMirrored({ claimant, fromSlot, limit: PAGE })
     const keys = page.keys.filter((key) => !retains(key))

@@ -111,7 +111,7 @@ function decrypt(key: Uint8Array, hash: Uint8Array, ciphertext: Buffer): Buffer 
 /** The first two fields of a protobuf message whose fields are all bytes shorter than 16 KiB. */
 function identityFields(bytes: Buffer): { key: Uint8Array; signature: Uint8Array } {
   const fields = new Map<number, Uint8Array>()
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const field = bytes.readUInt8(at) >> 3
     const low = bytes.readUInt8(at + 1)
     const isLong = low > 127

@@ -34,7 +34,7 @@ export async function leastCharge(
 ): Promise<number> {
   const sizes = new Map(blocks.map(({ cid, size }) => [keyOf(cid), size]))
   let bytes = 0
-  for (const left = [...sizes.keys()]; left.length > 0; ) {
+  for (const left = [...sizes.keys()]; left.length > 0;) {
     const keys = left.splice(0, INQUIRY_KEYS)
     const { holders } = await inquire(shell, keys)
     for (const key of keys) if (!holders.get(key)?.length) bytes += chargeOf(sizes.get(key) as number)

@@ -182,7 +182,7 @@ function positionsAhead({ shell, table, ports }: State, theirs: readonly Positio
 
 async function fetchBatches({ shell, table, ports }: State, peer: PeerId, target: Position): Promise<void> {
   const { origin } = target
-  for (let isAdvancing = true; isAdvancing && isAhead(target, table.sources().get(origin)); ) {
+  for (let isAdvancing = true; isAdvancing && isAhead(target, table.sources().get(origin));) {
     const page = await ask(shell, BATCHES, peer, { origin, after: table.sources().get(origin) })
     isAdvancing = false
     for (const signed of page?.batches ?? []) {

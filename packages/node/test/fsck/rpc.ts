@@ -29,7 +29,7 @@ scan('pages cover every block once, also in slots that exceed a page', async () 
     lists: async (slots, limit) => new Map(slots.map((slot) => [slot, page(slot, limit)]))
   }
   const found: BlockKey[][] = []
-  for (let from = { slot: 0, after: undefined as BlockKey | undefined }; from.slot < SLOTS; ) {
+  for (let from = { slot: 0, after: undefined as BlockKey | undefined }; from.slot < SLOTS;) {
     const { blocks, next } = await SCAN.serve({ store } as RpcDeps, from)
     found.push(blocks.map(({ key }) => key))
     from = next

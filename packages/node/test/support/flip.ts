@@ -32,7 +32,7 @@ const CID_BYTES = 36
  */
 function offsetOf(segment: Buffer, key: BlockKey): number | undefined {
   const cid = Buffer.from(`0155${key}`, 'hex')
-  for (let at = 0; at < segment.length; ) {
+  for (let at = 0; at < segment.length;) {
     let length = 0
     for (let unit = 1, byte = 0x80; byte >= 0x80; unit *= 0x80) {
       byte = segment[at++] ?? 0

@@ -44,7 +44,9 @@ let expiry: ReturnType<typeof setTimeout> | undefined
 const presenceOf = ({ status, peers }: Network): string =>
   `${status.verdict} ${peers.map(({ id, state, asleep }) => `${id} ${state} ${asleep}`).sort()}`
 
-export const countedBackups = computed(() => {
+type CountedBackup = LatestBackup & { copies: Copies | undefined }
+
+export const countedBackups = computed((): CountedBackup[] | undefined => {
   const network = polled.value
   return network?.backups?.map((backup) => {
     const [known, count] = [copiesByNetwork(backup, network), counts.value.get(`${backup.root}`)]

@@ -26,8 +26,7 @@ import { ask, described, goneError, isConflict, takenError, type User, type Writ
 
 /** Rows of the top level, or entries of one folder. */
 export type Selection =
-  | { type: 'names'; items: readonly NameEntry[] }
-  | { type: 'entries'; bucket: string; items: readonly Seen[] }
+  { type: 'names'; items: readonly NameEntry[] } | { type: 'entries'; bucket: string; items: readonly Seen[] }
 
 type Entries = Extract<Selection, { type: 'entries' }>
 

@@ -115,7 +115,7 @@ function* recovery(world: BucketWorld, histories: readonly History[]): Task<stri
   const steps = histories.flatMap((history) => LAST_COMMANDS.map((command) => ({ history, command })))
   const serving = () => [...members].filter((node) => !keyless.has(node))
   const first = pick(random, members.size)
-  for (let i = 0; i < Math.max(steps.length, members.size) && serving().length > 0; ) {
+  for (let i = 0; i < Math.max(steps.length, members.size) && serving().length > 0;) {
     const { history, command } = steps[i % steps.length] as (typeof steps)[0]
     const node = serving()[(first + i) % serving().length] as number
     if ((yield* history.perform(node, command)) !== UNKNOWN) i++

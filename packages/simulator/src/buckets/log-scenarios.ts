@@ -344,7 +344,7 @@ export function longCut(seed: number): Promise<string | undefined> {
     const [serving, limitMs] = seed % 2 === 0 ? [others, LOSS_WAIT_MS_MAX] : [nodes, CUT_WAIT_MS_MAX]
     let failure = ''
     function* serve(): Task<void> {
-      for (const untilMs = cluster.nowMs + 1.5 * ANSWER_MS; failure === '' && cluster.nowMs < untilMs; ) {
+      for (const untilMs = cluster.nowMs + 1.5 * ANSWER_MS; failure === '' && cluster.nowMs < untilMs;) {
         failure = (yield* writeThrough(stage, serving, limitMs)) || (yield* readThrough(stage, serving))
         yield* wait(2 * LOG_LIMITS.checkpointMs)
       }

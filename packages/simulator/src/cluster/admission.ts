@@ -75,7 +75,7 @@ export function exchangeLedgers(ledgers: Ledgers): void {
   const { nodes, network } = ledgers.cluster
   const pairs = [...nodes.keys()].flatMap((from) => [...nodes.keys()].map((to) => [from, to] as const))
   const admits = (node: number, other: number) => isAdmitted(admissionAt(ledgers, node), peerOf(other))
-  for (let isChanged = true; isChanged; ) {
+  for (let isChanged = true; isChanged;) {
     isChanged = false
     for (const [from, to] of pairs) {
       if (from !== to && !(admits(from, to) && admits(to, from))) cut(network, from, to)

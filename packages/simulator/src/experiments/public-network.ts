@@ -114,7 +114,7 @@ export interface Setting {
 export function simulatePublicNetwork(setting: Setting): World {
   const world = found(setting)
   const rounds = setting.rules.roundMs
-  for (const endMs = setting.days * DAY_MS; world.nowMs < endMs; ) {
+  for (const endMs = setting.days * DAY_MS; world.nowMs < endMs;) {
     world.nowMs += STEP_MS
     churn(world)
     setting.attack.step?.(world)

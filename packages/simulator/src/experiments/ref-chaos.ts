@@ -213,7 +213,7 @@ function restore(chaos: RefChaos, node: number): void {
 /** Issues operations at regular intervals for `forMs`. */
 function writeContinuously(chaos: RefChaos, forMs: number): void {
   const { cluster } = chaos
-  for (const untilMs = cluster.nowMs + forMs; cluster.nowMs < untilMs; ) {
+  for (const untilMs = cluster.nowMs + forMs; cluster.nowMs < untilMs;) {
     begin(chaos)
     runTo(cluster, cluster.nowMs + PAUSE_MS)
   }

@@ -40,7 +40,7 @@ export function drawChurn({ seed, nodes, days = 365, speed }: ChurnOptions): Ste
   const random = seeded(Math.imul(seed, 7_919) + 5)
   const steps: Step[] = []
   for (let node = 0; node < nodes; node++) {
-    for (let atS = 0; ; ) {
+    for (let atS = 0; ;) {
       atS += -UP_MEAN_S * Math.log(1 - random())
       if (atS >= days * 86_400) break
       const at = (s: number) => START_MS + Math.floor((s / speed) * 1_000)

@@ -78,7 +78,7 @@ export function drawScenario({ seed, nodes, minutes, whole = false }: Draw): Sce
   const outside = ids.slice(0, pick(random, Math.max(1, nodes - replicas - 2)))
   let untilMs = GATHER_MS + minutes * 60_000
   const steps: Step[] = []
-  for (let atMs = GATHER_MS; atMs < untilMs; ) {
+  for (let atMs = GATHER_MS; atMs < untilMs;) {
     const endMs = Math.min(untilMs, atMs + BURST_MS)
     drawBurst(random, { nodes, replicas }, { atMs, endMs, steps })
     const quietMs = pick(random, QUIET_FRACTION * minutes * 60_000)

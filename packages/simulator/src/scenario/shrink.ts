@@ -14,10 +14,10 @@ export function shrink(
 ): Scenario {
   let best = endEarlier(scenario, fails)
   let runs = 1
-  for (let parts = 2; best.steps.length > 1 && runs < runsMax; ) {
+  for (let parts = 2; best.steps.length > 1 && runs < runsMax;) {
     const size = Math.ceil(best.steps.length / parts)
     let isSmaller = false
-    for (let from = 0; from < best.steps.length && runs < runsMax; ) {
+    for (let from = 0; from < best.steps.length && runs < runsMax;) {
       const steps = best.steps.filter((_, i) => i < from || i >= from + size)
       runs++
       if (fails({ ...best, steps })) {

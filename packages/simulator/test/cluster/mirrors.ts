@@ -155,7 +155,7 @@ mirrors('the number of on-demand mirrors follows the read rate', () => {
   const having = () => willing.filter((node) => mirrorAt(eight, node).complete !== undefined)
   /** Runs two readers for `forMs`, at a combined rate in blocks per second. */
   const read = (forMs: number, perSecond: number) => {
-    for (const untilMs = eight.nowMs + forMs; eight.nowMs < untilMs; ) {
+    for (const untilMs = eight.nowMs + forMs; eight.nowMs < untilMs;) {
       for (let i = 0; i < perSecond; i++) {
         const key = keys[(eight.nowMs + i) % keys.length] as BlockKey
         feed(eight, 1 + (i % 2), { type: 'want', keys: [key], replicas: 3, ref: ID })

@@ -48,7 +48,7 @@ async function logsIn(directory: string): Promise<string[]> {
 
 /** Length of the log up to its first corrupt record. A torn last record is left for LevelDB to handle. */
 export function intactBytes(log: Buffer): number {
-  for (let at = 0; at + HEAD_BYTES <= log.length; ) {
+  for (let at = 0; at + HEAD_BYTES <= log.length;) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES)
     const end = at + HEAD_BYTES + log.readUInt16LE(at + 4)
     if (left < HEAD_BYTES) at += left

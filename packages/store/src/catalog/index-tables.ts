@@ -75,7 +75,7 @@ function blocksIn(list: Buffer): Span[] {
   const blocks: Span[] = []
   const restarts = list.readUInt32LE(list.length - 4)
   const end = list.length - 4 - 4 * restarts
-  for (let at = 0; at < end; ) {
+  for (let at = 0; at < end;) {
     const shared = readVarint(list, at)
     const rest = readVarint(list, shared.end)
     const value = readVarint(list, rest.end)

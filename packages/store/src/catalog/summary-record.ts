@@ -38,7 +38,7 @@ export function isIntact(slot: number, record: Buffer): boolean {
 export function decodeSummaries(slot: number, from: Buffer | undefined): SlotSummary[] | undefined {
   if (from === undefined || !isIntact(slot, from)) return undefined
   const summaries: SlotSummary[] = []
-  for (let at = CRC_BYTES; at < from.length; ) {
+  for (let at = CRC_BYTES; at < from.length;) {
     const [first, blocks, bytes] = [from.readUInt8(at), from.readUInt32BE(at + 1), from.readUIntBE(at + 5, 6)]
     at += ENTRY_BYTES
     const fingerprint = from.toString('hex', at - FINGERPRINT_BYTES, at)

@@ -40,7 +40,7 @@ export class Listings {
     const online = set.online()
     if (online.length === 0) this.#emptied(limit, taken)
     for (const disk of online) {
-      for (let more = true; more && taken.length < limit; ) {
+      for (let more = true; more && taken.length < limit;) {
         const wanted = limit - taken.length
         const { owners, unsettled } = set.layout
         const summaries = await set.call(disk, (store) => store.changes(wanted, options))

@@ -205,7 +205,7 @@ export class Mover {
     this.#source = disk
     let isComplete = true
     try {
-      for (let slot = 0; slot < SLOTS; ) {
+      for (let slot = 0; slot < SLOTS;) {
         if (this.#isStopped) return false
         const first = slot
         const { bytes, end } = await this.#set.call(disk, (store) => store.occupancy(first))

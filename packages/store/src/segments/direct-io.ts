@@ -59,7 +59,7 @@ export function directWriter(): DirectWriter {
       if (fd === undefined) return false
       try {
         let rest = alignedPages(buffers, slab)
-        for (let at = offset; rest.length > 0; ) {
+        for (let at = offset; rest.length > 0;) {
           const { bytesWritten } = await writevFd(fd, rest, at)
           // A full disk accepts only a part; the buffered write reports the error.
           if (bytesWritten === 0 || bytesWritten % ALIGN_BYTES !== 0) return false

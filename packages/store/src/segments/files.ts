@@ -171,7 +171,7 @@ export class Files {
   async write(segment: number, offset: number, buffers: readonly Buffer[]): Promise<void> {
     await this.#using(segment, `cannot write segment ${segment}`, async (fd) => {
       let rest = [...buffers]
-      for (let at = offset; rest.length > 0; ) {
+      for (let at = offset; rest.length > 0;) {
         const { bytesWritten } = await writevFd(fd, rest, at)
         at += bytesWritten
         rest = after(rest, bytesWritten)

@@ -36,7 +36,7 @@ export async function* scanSegment({
 }: SegmentScan): AsyncGenerator<ScannedGroup> {
   let window: Buffer = Buffer.alloc(0)
   let start = 0
-  for (let at = from; at + ALIGN_BYTES <= size; ) {
+  for (let at = from; at + ALIGN_BYTES <= size;) {
     if (at < start || at + ALIGN_BYTES > start + window.length) {
       window = await files.read(segment, at, Math.min(WINDOW_BYTES, size - at))
       start = at

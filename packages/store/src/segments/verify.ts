@@ -154,7 +154,7 @@ export function matches(key: BlockKey, bytes: Uint8Array): boolean {
 
 /** Whether bytes consist of whole sections, each of which matches its CID. */
 export function areSections(bytes: Buffer): boolean {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const section = readSection(bytes, at)
     if (section === undefined || !isIntact(section)) return false
     at = section.end

@@ -156,7 +156,7 @@ catalogs('slot ranges return every row once, in order, however full a slot is', 
     const keys = [...KEYS, ...full]
     await catalog.apply(batch(keys), false)
     const seen: string[] = []
-    for (let from = 0; from < SLOTS; ) {
+    for (let from = 0; from < SLOTS;) {
       const { slots, end } = await catalog.run(from)
       assert.ok(end > from)
       for (const [slot, rows] of slots) {

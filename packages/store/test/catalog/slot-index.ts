@@ -31,7 +31,7 @@ const test = suite('slot index')
 
 async function listed(store: Store, collected: boolean) {
   const [blocks, spent]: [BlockKey[], BlockKey[]] = [[], []]
-  for (let fromSlot: number | undefined = 0; fromSlot !== undefined; ) {
+  for (let fromSlot: number | undefined = 0; fromSlot !== undefined;) {
     const page = await store.ended({ collected, fromSlot, limit: 500, spentAfterMs: 0 })
     blocks.push(...page.blocks.map(({ key }) => key))
     spent.push(...page.spent.map(({ key }) => key))

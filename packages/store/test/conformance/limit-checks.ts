@@ -9,7 +9,7 @@ export const limitChecks: Checks = {
     let refused: Sample | undefined
     let seed = 0
     for (const size of [1024 * 1024, 32 * 1024, 1024]) {
-      for (refused = undefined; refused === undefined && seed < ROOMY_BYTES / 1024; ) {
+      for (refused = undefined; refused === undefined && seed < ROOMY_BYTES / 1024;) {
         const block = sampleBlock(++seed, size)
         try {
           await store.put([{ ...block, claims: [ONE] }])

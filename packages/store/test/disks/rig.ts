@@ -116,7 +116,7 @@ export async function contentOf(store: Store, keys: readonly BlockKey[]) {
 export async function follow(store: Store, view = new Map<string, SlotSummary>(), options?: SummaryOptions) {
   // Sums are also followed in unconverted stores, where every slot is read.
   const limit = options === undefined ? 7 : 1_024
-  for (let more = true; more; ) {
+  for (let more = true; more;) {
     const summaries = await store.changes(limit, options)
     for (const { changedKeys: _, ...one } of summaries) {
       if (one.blocks === 0) view.delete(`${one.slot} ${one.replicas}`)

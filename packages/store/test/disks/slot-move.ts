@@ -67,7 +67,7 @@ async function crashAt(last: number, { names, begin, states }: Context, rig: Rig
 for (const [name, context] of Object.entries(CONTEXTS)) {
   moves(`${name} loses nothing in a crash at any step, and completes afterwards`, async () => {
     let last = 0
-    for (let hasCrashed = true; hasCrashed; ) {
+    for (let hasCrashed = true; hasCrashed;) {
       await withRig(async (rig) => {
         hasCrashed = await crashAt(++last, context, rig)
       })

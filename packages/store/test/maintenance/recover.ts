@@ -122,7 +122,7 @@ recover('after an open fails at any point, the next open has all acknowledged da
     for (const indexed of [true, false]) {
       if (!indexed) await rm(indexDirectory(store), { recursive: true })
       nth = 0
-      for (let failed = true; failed; ) {
+      for (let failed = true; failed;) {
         const copy = join(directory, `${indexed} ${++nth}`)
         await cp(store, copy, { recursive: true })
         failed = await failing(nth, () => withStore({ directory: copy }, async () => undefined))

@@ -69,7 +69,7 @@ function month(bytes: number, isIdleOn: (day: number) => boolean) {
     segments.set(i, { size, live: size, sealed: true, scrubbedAtMs: fromMs - (i * 5 * DAY_MS) / SEGMENTS })
   const seen = { wakeUps: 0, awakeMs: 0, oldestMs: 0 }
   let isScrubbing = false
-  for (let nowMs = fromMs; nowMs < fromMs + 30 * DAY_MS; ) {
+  for (let nowMs = fromMs; nowMs < fromMs + 30 * DAY_MS;) {
     const isIdle = isIdleOn((nowMs - fromMs) / DAY_MS)
     const row = segments.get(scrubNext(segments, { nowMs, scrubsEarly: isScrubbing && isIdle }) ?? 0)
     if (row !== undefined && !isScrubbing) seen.wakeUps++

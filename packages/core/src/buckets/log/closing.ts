@@ -70,7 +70,7 @@ export function* sealLog<Ref extends BucketRecord, Update, Changes>(
     answers.size === members.length ||
     [...answers.values()].filter(({ isIntact }) => isIntact).length > members.length - quorum
   function* call(peer: PeerId): Task<SealReply<Changes> | undefined> {
-    for (const entries: LogEntry<Changes>[] = []; ; ) {
+    for (const entries: LogEntry<Changes>[] = []; ;) {
       const after = folded + entries.length
       const reply = yield* ports.call(peer, { type: 'seal', name, id, after })
       if (reply.type !== 'entries') return undefined

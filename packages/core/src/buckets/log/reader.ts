@@ -41,7 +41,7 @@ export function createLogReader<Ref extends BucketRecord, Changes>(
     for (const known of [replicas.all.get(id), cached.get(id)])
       if (known !== undefined && lastIndex(known) > lastIndex(tail)) tail = known
     let [folded, entries] = [tail.folded, [...tail.entries]]
-    for (let last: number | undefined; last === undefined || folded + entries.length < last; ) {
+    for (let last: number | undefined; last === undefined || folded + entries.length < last;) {
       const after = folded + entries.length
       const reply = yield* ports.call(members[0] as PeerId, { type: 'read', name, id, after })
       if (reply.type !== 'entries') return undefined

@@ -1,5 +1,5 @@
 /** Conversion between typed names and their form in records. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { fromRefName, isRefName, toRefName } from '../../../src/refs/rules/name.ts'
