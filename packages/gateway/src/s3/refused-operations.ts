@@ -82,8 +82,10 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
     alternative: 'There is one storage class, and every object is always readable.',
     routes: {
       DeleteBucketIntelligentTieringConfiguration: 'DELETE /bucket?intelligent-tiering',
+      GetBucketDefaultStorageClass: 'GET /bucket?default-storage-class',
       GetBucketIntelligentTieringConfiguration: 'GET /bucket?intelligent-tiering',
       ListBucketIntelligentTieringConfigurations: 'GET /bucket?intelligent-tiering',
+      PutBucketDefaultStorageClass: 'PUT /bucket?default-storage-class',
       PutBucketIntelligentTieringConfiguration: 'PUT /bucket?intelligent-tiering',
       RestoreObject: 'POST /bucket/key?restore'
     }
@@ -99,6 +101,10 @@ const GROUPS: readonly { alternative: string; routes: Readonly<Record<string, st
       SelectObjectContent: 'POST /bucket/key?select',
       WriteGetObjectResponse: 'POST /bucket'
     }
+  },
+  {
+    alternative: 'Complete the upload, and then use GetObject.',
+    routes: { GetPart: 'GET /bucket/key?part' }
   },
   {
     alternative: 'Use ListBuckets.',
