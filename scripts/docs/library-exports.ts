@@ -1,11 +1,6 @@
 /** The exports of the published packages, as the TypeScript compiler sees them in the sources. */
 import { fileURLToPath } from 'node:url'
-import {
-  isBlock,
-  isExpressionWithTypeArguments,
-  isTypeReferenceNode,
-  type Node
-} from 'typescript/ast'
+import { isBlock, isExpressionWithTypeArguments, isTypeReferenceNode, type Node } from 'typescript/ast'
 import { API, type Project, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/sync'
 
 const CONFIG = fileURLToPath(new URL('tsconfig.json', import.meta.url))

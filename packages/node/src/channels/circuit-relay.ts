@@ -95,6 +95,7 @@ export function createRelayClient(components: RelayComponents, timeoutMs: number
     async reserve(relay) {
       // One more stream, so that a full connection can still renew its reservation.
       const { transport } = await clientOf(components, relay, timeoutMs, CIRCUITS_PER_PEER_MAX + 1)
+      await start(transport)
       const listener = transport.createListener({ upgrader })
       // Closing only stops the library's own renewals.
       await listener.listen(circuitAddressOf(relay)).finally(() => listener.close())
