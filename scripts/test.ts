@@ -4,7 +4,7 @@
  *
  * npm test -- PART_OF_A_PATH ...   only the matching files, long ones included, without the checks
  * --all, --rest                    every test but those of a release; only those that `npm test` leaves out
- * --release                        every test, with the campaigns in full
+ * --release                        the campaigns in full, and the quick tests
  * --node PATH                      the binary of Node that runs the test files
  * --no-check                       the test files only
  * --no-skips                       a test that skips fails, and so does a fallback to another Node

@@ -13,7 +13,7 @@ const BATCH_FILES_MAX = { quick: 40, long: 8, endToEnd: 3 }
 export type Choice = 'quick' | 'rest' | 'all' | 'release'
 
 export function choose(found: readonly TestFile[], choice: Choice): TestFile[] {
-  if (choice === 'release') return found.filter(({ campaign, releaseOnly }) => campaign || releaseOnly)
+  if (choice === 'release') return found.filter((file) => file.quick || file.campaign || file.releaseOnly)
   const files = found.filter(({ releaseOnly }) => !releaseOnly)
   if (choice === 'all') return files
   return files.filter(({ quick }) => quick === (choice === 'quick'))

@@ -157,7 +157,7 @@ runner('a quick run omits exactly the files that declare a limit', () => {
   assert.equal(run.sort(), quick.map(({ path }) => path).sort(), 'a batch loses none')
 })
 
-runner('a release runs exactly the files that play a sample, and those that no other run plays', () => {
+runner('a release runs the quick files, those that play a sample, and those that no other run plays', () => {
   const files = findTests(root)
   const sampling = /\bsampleOf\([^)]+,|\bseedsOr\(\w+, /
   const isSampled = (path: string) => {
@@ -166,7 +166,7 @@ runner('a release runs exactly the files that play a sample, and those that no o
   }
   assert.equal(
     choose(files, 'release'),
-    files.filter(({ path, releaseOnly }) => releaseOnly || isSampled(path))
+    files.filter(({ path, quick, releaseOnly }) => quick || releaseOnly || isSampled(path))
   )
   assert.not(choose(files, 'all').some(({ path }) => path === 'test/upgrade/refusal.ts'))
 })
