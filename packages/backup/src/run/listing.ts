@@ -1,17 +1,15 @@
-/** Listings of backups, of the states of one, and of the versions of a file. */
-import { dirname, join } from 'node:path'
-import { stat } from '@cairn/blocks'
+/** Listings of backups, and of the states of one. */
+import { dirname } from 'node:path'
 import type { Ref } from '@cairn/client'
-import { putFacts, splitOwner } from '@cairn/client/internal'
-import { backupReportOf, CairnError, safe } from '@cairn/core'
+import { putFacts } from '@cairn/client/internal'
+import { backupReportOf, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { Skipped } from '../api/results.ts'
-import { commonParent, pathBelow } from '../files/sources.ts'
+import { commonParent } from '../files/sources.ts'
 import { isListedIncomplete } from '../migrations/undescribed.ts'
 import { incompleteText, shrunkText } from '../policy/messages.ts'
 import { isInFuture, shrunkFrom } from '../policy/retention.ts'
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
-import { blocksOf, find } from '../states/dag.ts'
 import { descriptionIfReadable } from '../states/descriptions.ts'
 import { leaseStatus, lostRootTest } from '../states/losses.ts'
 import { backupOfPartial, partialOf, partialText } from '../states/partial.ts'
@@ -20,7 +18,6 @@ import {
   allBackups,
   type BackupState,
   latestState,
-  readableAs,
   savedMsOf,
   statesToRead,
   withFileBytes
@@ -180,62 +177,4 @@ export async function listStates(context: Context, name: string): Promise<StateL
   // Old Cairn versions recorded no single path, and then the likely one is the folder above the data
   // directory.
   return { states, details, folder: sources.length > 0 ? commonParent(sources) : dirname(home) }
-}
-
-/**
- * A path as each state spells it. The top of the tree moves when a backup gains or loses a folder, so the
- * newest state that has the path says which file on the disk is meant.
- */
-async function pathInStates(context: Context, name: string, states: readonly BackupState[], path: string) {
-  const topOf = async ({ root }: BackupState) => (await descriptionIfReadable(context, name, root))?.folder
-  let onDisk: string | undefined
-  for (const state of states) {
-    if ((await findIn(context, state, path)) === undefined) continue
-    const top = await topOf(state)
-    onDisk = top && join(top, path)
-    break
-  }
-  return async (state: BackupState): Promise<string> => {
-    const top = onDisk && (await topOf(state))
-    const names = top && onDisk ? pathBelow(top, onDisk) : undefined
-    return names?.length ? `/${names.join('/')}` : path
-  }
-}
-
-async function findIn({ signal, ...context }: Context, { root }: BackupState, path: string) {
-  return await find(`${root}${path}`, await context.client(), signal).catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    return undefined
-  })
-}
-
-/** Lists each distinct version of a path once, with the newest state that contains it. */
-export async function listVersions(context: Context, typed: string) {
-  const { owner, name: where } = splitOwner(typed)
-  const { signal } = context
-  const client = await context.client()
-  const backups = await allBackups(client, signal, owner)
-  const [name] = [...backups.keys()]
-    .filter((one) => where.startsWith(`${one}/`))
-    .sort((a, b) => b.length - a.length)
-  const versions = new Map<string, { path: string; size: number; states: number }>()
-  const states = readableAs(owner, backups.get(name ?? '') ?? [])
-  const pathIn = await pathInStates(context, name ?? '', states, where.slice(name?.length))
-  for (const state of states) {
-    const inState = await pathIn(state)
-    const [path, found] = [state.name + inState, await findIn(context, state, inState)]
-    if (found === undefined) continue
-    const seen = versions.get(`${found.cid}`)
-    if (seen !== undefined) seen.states++
-    else {
-      const { size = 0 } = await stat(found.cid, blocksOf(client, signal))
-      versions.set(`${found.cid}`, { path, size, states: 1 })
-    }
-  }
-  if (versions.size === 0) {
-    throw new CairnError('NOT_FOUND', `no backup contains ${typed}`, {
-      hint: 'give NAME/PATH; cairn backup ls lists the names'
-    })
-  }
-  return [...versions.values()]
 }
