@@ -68,7 +68,6 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'cli/commands/scrub.ts',
     'cli/commands/status-summary.ts',
     'cli/commands/status.ts',
-    'cli/machine/states.ts',
     'cli/output/log-time.ts',
     'backup/states/states.ts',
     'backup/run/listing.ts',

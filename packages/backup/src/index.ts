@@ -33,7 +33,6 @@ export { listVersions } from './inspect/versions.ts'
 export { retainedStates, warnOfExposedKeys } from './migrations/exposed-keys.ts'
 export { hiddenText, incompleteText } from './policy/messages.ts'
 export { overdue, type ScheduleProblem, scheduleProblems, scheduleReports } from './policy/problems.ts'
-export { applyRetention, isMisdated } from './policy/retention.ts'
 export {
   delayAfter,
   isDue,
@@ -73,7 +72,7 @@ export { warnOfState } from './restore/state-warnings.ts'
 export { describePart } from './restore/unreadable-parts.ts'
 export { isLatestSafe, restoreSample } from './run/checks.ts'
 export { dryRun } from './run/dry-run.ts'
-export { type BackupDetails, listBackups, listStates } from './run/listing.ts'
+export { listAllStates, listBackups, listStored } from './run/listing.ts'
 export { RETAINED_MAX } from './run/options.ts'
 export { DEFAULT_RETENTION, type RunOptions } from './run/plan.ts'
 export { publish } from './run/publish.ts'
@@ -88,19 +87,10 @@ export { blocksOf, find } from './states/dag.ts'
 export { parseDagPath } from './states/dag-path.ts'
 export { sourcePathsOf } from './states/description.ts'
 export { descriptionIfReadable, knownOriginOf } from './states/descriptions.ts'
-export { lockedAmong, removedLockedStates, restoreLockedState } from './states/locks.ts'
+export { removedLockedStates, restoreRemovedStates } from './states/locks.ts'
 export { leaseStatus, lostRootTest } from './states/losses.ts'
-export type { LockedState, StateOfLock } from './states/own-locks.ts'
-export { backupRef, readBackupRecord } from './states/record.ts'
-export {
-  allBackups,
-  latestState,
-  nextStateMs,
-  resolveState,
-  savedMsOf,
-  titleAt,
-  withFileBytes
-} from './states/states.ts'
+export { recordOf } from './states/record.ts'
+export { nextStateMs, resolveState, savedMsOf, titleAt, withFileBytes } from './states/states.ts'
 export type { Change } from './states/tree-diff.ts'
 export { encrypts, needSecret } from './upload/encryption-choice.ts'
 export { warnOfNameCollisions } from './upload/name-collisions.ts'

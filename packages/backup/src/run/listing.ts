@@ -1,19 +1,23 @@
 /** Listings of backups, and of the states of one. */
-import { dirname } from 'node:path'
+
+import { dirname, join } from 'node:path'
 import type { Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'
 import { backupReportOf, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { Skipped } from '../api/results.ts'
 import { commonParent } from '../files/sources.ts'
+import { warnOfExposedKeys } from '../migrations/exposed-keys.ts'
 import { isListedIncomplete } from '../migrations/undescribed.ts'
 import { incompleteText, shrunkText } from '../policy/messages.ts'
-import { isInFuture, shrunkFrom } from '../policy/retention.ts'
+import { applyRetention, isInFuture, isMisdated, shrunkFrom } from '../policy/retention.ts'
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
+import type { StateDescription } from '../states/description.ts'
 import { descriptionIfReadable } from '../states/descriptions.ts'
+import { isLocked, ownLocks, removedLockedStates } from '../states/locks.ts'
 import { leaseStatus, lostRootTest } from '../states/losses.ts'
 import { backupOfPartial, partialOf, partialText } from '../states/partial.ts'
-import { backupRef, readBackupRecord } from '../states/record.ts'
+import { backupRef, readBackupRecord, recordOf } from '../states/record.ts'
 import {
   allBackups,
   type BackupState,
@@ -30,7 +34,7 @@ const NAMED_MAX = 5
 /** The states whose descriptions are read at once. An estimate: one client batch. */
 const READS_AT_ONCE = 32
 
-export type BackupDetails = Awaited<ReturnType<typeof detailsOf>>
+type BackupDetails = Awaited<ReturnType<typeof detailsOf>>
 
 const lostText = (name: string): string =>
   `${safe(name)} has lost data. Run the backup again, which heals the states whose files you still have. ` +
@@ -50,13 +54,7 @@ async function lostStateTest({ reporter, signal, ...context }: Context) {
 }
 
 /** What the latest state lacks. The name's report has only numbers, and may be an earlier run's. */
-async function skippedByLatest(
-  context: Context,
-  name: string,
-  latest: BackupState | undefined,
-  ref: Ref | undefined
-): Promise<Skipped | undefined> {
-  const description = latest && (await descriptionIfReadable(context, name, latest.root))
+function skippedOf(description: StateDescription | undefined, ref: Ref | undefined): Skipped | undefined {
   const report = ref && backupReportOf(ref)
   if (description === undefined && report === undefined) return undefined
   const { count, paths } = description?.unread ?? { count: report?.unread ?? 0, paths: [] }
@@ -77,7 +75,8 @@ async function detailsOf(
   const record = await readBackupRecord(ref?.metadata, await context.secret())
   const damaged: string[] = []
   const pending = (await readRecord(context.home, 'pending', name, (text) => damaged.push(text)))?.run
-  const skipped = await skippedByLatest(context, name, latestState(states, nowMs), ref)
+  const latest = latestState(states, nowMs)
+  const skipped = skippedOf(latest && (await descriptionIfReadable(context, name, latest.root)), ref)
   const dated = states.filter(({ atMs }) => !isInFuture(atMs, nowMs))
   const larger =
     (pending ?? (ref && backupReportOf(ref)))?.allowShrink === true ? undefined : shrunkFrom(dated)
@@ -139,6 +138,36 @@ export async function listBackups(context: Context) {
   return backups
 }
 
+/** The backups that have a state, as the cards of the web UI describe them. Paths are absolute. */
+export async function listStored(context: Context) {
+  const backups = []
+  for (const [name, states] of await allBackups(await context.client(), context.signal)) {
+    const { ref, settings, sources = [], interval } = await recordOf(context, name)
+    const latest = latestState(states, Date.now())
+    const description = latest && (await descriptionIfReadable(context, name, latest.root))
+    const { count = 0, paths = [] } = skippedOf(description, ref)?.unread ?? {}
+    const onDisk = (path: string): string => join(description?.folder ?? '', path)
+    const mounts = new Set(description?.mounts.map(({ path }) => path))
+    const absentDisks = description?.unread.paths.filter((path) => mounts.has(path)) ?? []
+    const { retention, timeZone, gapMs } = settings
+    const mayHold = retention !== undefined && (ref && backupReportOf(ref))?.allowShrink !== true
+    const [sized] = await withFileBytes(context, latest === undefined ? states.slice(0, 1) : [latest])
+    backups.push({
+      name,
+      states: states.map(({ name: title, atMs }) => ({ title, atMs })),
+      root: sized?.root.toString(),
+      bytes: sized?.bytes ?? 0,
+      paths: sources,
+      timing: interval,
+      unread: { count, paths: paths.map(onDisk) },
+      absentDisks: absentDisks.slice(0, NAMED_MAX).map(onDisk),
+      heldStates: mayHold ? applyRetention(states, { ...retention, timeZone }).held.length : 0,
+      hasDoubtfulDates: gapMs !== undefined || states.some(({ atMs }) => isMisdated(atMs, Date.now()))
+    })
+  }
+  return backups.sort((a, b) => a.name.localeCompare(b.name))
+}
+
 export interface ListedState extends BackupState {
   incomplete: boolean
   lost: boolean
@@ -177,4 +206,26 @@ export async function listStates(context: Context, name: string): Promise<StateL
   // Old Cairn versions recorded no single path, and then the likely one is the folder above the data
   // directory.
   return { states, details, folder: sources.length > 0 ? commonParent(sources) : dirname(home) }
+}
+
+/** Like `listStates`, with the removed states that a lock still retains among its rows. */
+export async function listAllStates(context: Context, name: string) {
+  const { states, details, folder, isBegun } = await listStates(context, name)
+  const removed = (await removedLockedStates(await context.client(), context.signal)).get(name) ?? []
+  // The original of a rewritten state is not listed beside it.
+  const unlisted = removed.filter((state) => !states.some((other) => other.name === state.name))
+  const sized = await withFileBytes(context, unlisted)
+  const removedRows = sized.map((state) => ({ ...state, incomplete: false, lost: false, removed: true }))
+  const rows = [...states, ...removedRows].sort((a, b) => b.atMs - a.atMs)
+  if (details === undefined) return { rows, isBegun }
+  return { rows, details, review: () => reviewStates(context, states, folder) }
+}
+
+/** The checks that a table of states need not wait for. `example` is the best state to restore. */
+async function reviewStates(context: Context, states: readonly ListedState[], folder: string) {
+  await warnOfExposedKeys(context, states, { root: folder })
+  const locks = await ownLocks(await context.client(), context.signal)
+  const intact = states.filter(({ lost }) => !lost)
+  const example = latestState(intact, Date.now()) ?? latestState(states, Date.now()) ?? states[0]
+  return { locked: states.filter((state) => isLocked(state, locks)), example: example as ListedState }
 }

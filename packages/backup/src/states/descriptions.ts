@@ -1,4 +1,5 @@
 /** The descriptions of a backup's states, from this machine's cache or from the nodes. */
+
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { descriptionCache } from '../caches/description-cache.ts'
@@ -12,7 +13,7 @@ import {
   type StateDescription,
   sourcePathsOf
 } from './description.ts'
-import { backupRef, lastRunOf, readBackupRecord } from './record.ts'
+import { lastRunOf, recordOf } from './record.ts'
 import type { BackupState } from './states.ts'
 
 type Root = BackupState['root']
@@ -56,8 +57,7 @@ export async function originOf(
 ): Promise<Origin | undefined> {
   const description = await descriptionIfReadable(context, name, root)
   if (description !== undefined) return { folder: description.folder, paths: sourcePathsOf(description) }
-  const ref = await backupRef(await context.client(), name, context.signal)
-  const { sources: paths } = await readBackupRecord(ref?.metadata, await context.secret())
+  const { sources: paths } = await recordOf(context, name)
   return paths && { folder: commonParent(paths), paths, isGuess: true }
 }
 
@@ -69,10 +69,9 @@ export async function knownOriginOf(
 ): Promise<Origin | undefined> {
   const origin = await originOf(context, name, { root })
   if (origin?.isGuess !== true) return origin
-  const client = await context.client()
-  const ref = await backupRef(client, name, context.signal)
+  const { ref, ...record } = await recordOf(context, name)
   if (ref !== undefined && lastRunOf(ref)?.root === `${root}`) return origin
-  const record = await readBackupRecord(ref?.metadata, await context.secret())
+  const client = await context.client()
   try {
     const inTree = await recordedSources(root, record, blocksOf(client, context.signal, `${root}`))
     return inTree && origin

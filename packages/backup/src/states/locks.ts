@@ -2,8 +2,10 @@
  * Locked states. Among friends the other machines retain about one state a day for 14 days, whatever the
  * owner's keys request. States are matched by their roots, because a title can be corrected.
  */
+
 import type { Client } from '@cairn/client'
 import { CairnError, isUnreadable, operand, safe } from '@cairn/core'
+import type { Context } from '../api/context.ts'
 import { type LockedState, lockedStates, ownLocks, type StateOfLock } from './own-locks.ts'
 import { allBackups } from './states.ts'
 
@@ -11,15 +13,6 @@ export { type LockedState, ownLocks } from './own-locks.ts'
 
 export function isLocked({ root }: Pick<LockedState, 'root'>, locks: readonly LockedState[]): boolean {
   return locks.some((lock) => lock.root.equals(root))
-}
-
-export async function lockedAmong<State extends Pick<LockedState, 'root'>>(
-  states: readonly State[],
-  client: Client,
-  signal: AbortSignal
-): Promise<State[]> {
-  const locks = await ownLocks(client, signal)
-  return states.filter((state) => isLocked(state, locks))
 }
 
 /** The locked states that have lost their pins, by backup and oldest first. */
@@ -38,12 +31,26 @@ export async function removedLockedStates(
   return removed
 }
 
+type StateHooks = Partial<Record<'onStart' | 'onRestored', (state: StateOfLock) => void>>
+
+/** Brings back the removed states of a backup that are still locked. Returns their number. */
+export async function restoreRemovedStates(
+  { signal, ...context }: Context,
+  name: string,
+  { onStart, onRestored }: StateHooks = {}
+): Promise<number> {
+  const client = await context.client()
+  const states = (await removedLockedStates(client, signal)).get(name) ?? []
+  for (const state of states) {
+    onStart?.(state)
+    await restoreLockedState(client, state, signal)
+    onRestored?.(state)
+  }
+  return states.length
+}
+
 /** Pins a removed state again, under its title. */
-export async function restoreLockedState(
-  client: Client,
-  state: StateOfLock,
-  signal: AbortSignal
-): Promise<void> {
+async function restoreLockedState(client: Client, state: StateOfLock, signal: AbortSignal): Promise<void> {
   const { root, name, hiddenAs = name, replicas } = state
   const pin = { name: hiddenAs, hide: false, replicas, signal }
   await client.pins.add(root, pin).catch((cause: unknown) => {

@@ -3,10 +3,12 @@
  * committed with the root, so every machine finds it. The part with file names is encrypted if the backup is.
  * What a state has and lacks is in its own description. The format is in docs/internals/on-disk-format.md.
  */
+
 import { sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_RECORD, openBackupRecord } from '@cairn/client/internal'
 import { BACKUP_SETTINGS, backupReportOf, encodeFields, fieldOf, isFieldKey, METADATA_MAX } from '@cairn/core'
+import type { Context } from '../api/context.ts'
 import { incompleteListIn } from '../migrations/undescribed.ts'
 import type { BackupRun, BackupSettings } from '../policy/settings.ts'
 
@@ -43,6 +45,15 @@ export async function readBackupRecord(
   if (Object.keys(fields).length === 0) return { settings: {} }
   const { settings, sources, interval } = fields
   return { settings: { ...settings }, sources, interval }
+}
+
+/** The record of a backup, with the name that has it. */
+export async function recordOf(
+  context: Context,
+  name: string
+): Promise<BackupRecord & { ref: Ref | undefined }> {
+  const ref = await backupRef(await context.client(), name, context.signal)
+  return { ref, ...(await readBackupRecord(ref?.metadata, await context.secret())) }
 }
 
 /** The root and the end of the last run that updated the name, whatever the name points to now. */

@@ -1,23 +1,21 @@
 /** `cairn backup ls|versions|find|diff`: the commands that read stored states. */
 import {
-  type BackupDetails,
   diffStates,
   findFiles,
   hiddenText,
-  latestState,
+  listAllStates,
   listBackups,
-  listStates,
   listVersions,
+  type Skipped,
   savedMsOf,
-  settingsText,
-  warnOfExposedKeys
+  settingsText
 } from '@cairn/backup'
 import { scheduleText } from '../output/backup-texts.ts'
 import { printChanges } from '../output/changes.ts'
 import { EXIT } from '../output/failure.ts'
 import { duration, plural, quoted, safe, size } from '../output/format.ts'
 import type { Session } from '../session/session.ts'
-import { removedStateRows, reportLockedStates, reportRemovedStates } from './backup-locks.ts'
+import { reportRemovedStates } from './backup-locks.ts'
 
 const ago = (ms: number): string => `${duration(Math.max(0, Date.now() - ms))} ago`
 
@@ -34,8 +32,11 @@ const resultOf = ({
   return lost ? 'DATA LOST' : incomplete ? 'INCOMPLETE' : undefined
 }
 
-function printDetails({ out }: Session, name: string, details: BackupDetails): void {
-  const { warnings, skipped } = details
+function printDetails(
+  { out }: Session,
+  name: string,
+  { warnings, skipped }: { warnings: string[]; skipped: Skipped | undefined }
+): void {
   for (const warning of warnings) out.warn(warning)
   if (skipped !== undefined && skipped.hidden.count > 0) out.info(hiddenText(name, skipped.hidden))
 }
@@ -72,16 +73,14 @@ export async function printBackups(session: Session): Promise<void> {
 
 export async function printStates(session: Session, name: string): Promise<number> {
   const { out } = session
-  const { states, details, folder, isBegun } = await listStates(session, name)
-  const rows = [...states, ...(await removedStateRows(session, name, states))].sort((a, b) => b.atMs - a.atMs)
+  const { rows, details, isBegun, review } = await listAllStates(session, name)
   const titles = ['STATE', '>SINCE', '>SIZE', ...(rows.some(resultOf) ? ['RESULT'] : [])]
   await out.list(rows, titles, (state) => {
     const cells = [safe(state.name), ago(savedMsOf(state)), size(state.bytes), resultOf(state) ?? '-']
     return cells.slice(0, titles.length)
   })
   await reportRemovedStates(session, (one) => one === name)
-  const latest = latestState(states, Date.now()) ?? states[0]
-  if (latest === undefined || details === undefined) {
+  if (details === undefined) {
     if (rows.length > 0) return EXIT.ok
     if (isBegun === true)
       out.info(`${safe(name)} has no state yet; cairn backup ls shows its schedule and last error`)
@@ -89,12 +88,12 @@ export async function printStates(session: Session, name: string): Promise<numbe
     return EXIT.notFound
   }
   printDetails(session, name, details)
-  await warnOfExposedKeys(session, states, { root: folder })
+  const { locked, example } = await review()
   if (settingsText(details.settings) !== '') out.info(`Settings: ${settingsText(details.settings)}`)
-  await reportLockedStates(session, states)
-  const intact = states.filter(({ lost }) => !lost)
-  const example = latestState(intact, Date.now()) ?? latest
-  out.info(`${plural(states.length, 'state')}. Restore a file: cairn get ${quoted(`${example.name}/FILE`)}`)
+  if (locked[0] !== undefined)
+    out.info(`Locked against theft: ${plural(locked.length, 'state')}, up to ${safe(locked[0].name)}.`)
+  const states = plural(rows.filter((row) => !('removed' in row)).length, 'state')
+  out.info(`${states}. Restore a file: cairn get ${quoted(`${example.name}/FILE`)}`)
   return EXIT.ok
 }
 

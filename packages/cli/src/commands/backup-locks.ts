@@ -1,12 +1,5 @@
 /** `cairn backup unlock`, and what other commands say and do about locked states that were removed. */
-import {
-  type LockedState,
-  lockedAmong,
-  removedLockedStates,
-  restoreLockedState,
-  type StateOfLock,
-  withFileBytes
-} from '@cairn/backup'
+import { removedLockedStates, restoreRemovedStates } from '@cairn/backup'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { momentText, operand, plural, safe } from '../output/format.ts'
@@ -34,33 +27,6 @@ export async function unlock(session: Session, node: string, command: Command): 
       '  Ask a friend who has been a member for longer to run this command.'
   )
   return EXIT.failure
-}
-
-/** @param states those of one backup, newest first */
-export async function reportLockedStates(
-  { out, signal, ...session }: Session,
-  states: readonly (Pick<LockedState, 'root'> & { name: string })[]
-): Promise<void> {
-  const locked = await lockedAmong(states, await session.client(), signal)
-  const [newest] = locked
-  if (newest !== undefined)
-    out.info(`Locked against theft: ${plural(locked.length, 'state')}, up to ${safe(newest.name)}.`)
-}
-
-type RemovedState = StateOfLock & Record<'incomplete' | 'lost' | 'removed', boolean>
-
-/**
- * The rows that `backup ls NAME` adds to these. The original of a rewritten state is not listed beside it.
- */
-export async function removedStateRows(
-  session: Session,
-  name: string,
-  listed: readonly { name: string }[]
-): Promise<RemovedState[]> {
-  const removed = (await removedLockedStates(await session.client(), session.signal)).get(name) ?? []
-  const unlisted = removed.filter((state) => !listed.some((other) => other.name === state.name))
-  const sized = await withFileBytes(session, unlisted)
-  return sized.map((state) => ({ ...state, incomplete: false, lost: false, removed: true }))
 }
 
 /**
@@ -91,23 +57,17 @@ export async function reportRemovedStates(
   return removed.length
 }
 
-function untilText(states: readonly Pick<LockedState, 'endsMs'>[]): string {
+function untilText(states: readonly { endsMs?: number | undefined }[]): string {
   const ends = states.flatMap(({ endsMs }) => endsMs ?? [])
   return ends.length < states.length ? 'for at least 14 days' : `until ${momentText(Math.max(...ends))}`
 }
 
 /** Returns how many there were. */
-export async function restoreRemovedStates(
-  { out, signal, ...session }: Session,
-  name: string
-): Promise<number> {
-  const client = await session.client()
-  const states = (await removedLockedStates(client, signal)).get(name) ?? []
-  for (const state of states) {
-    const { name: title } = state
-    out.live.show(() => `restoring ${safe(title)}`)
-    await restoreLockedState(client, state, signal)
-    out.result({ name, state: title, root: `${state.root}` }, () => `restored: ${safe(title)}`)
-  }
-  return states.length
+export function bringBackStates(session: Session, name: string): Promise<number> {
+  const { out } = session
+  return restoreRemovedStates(session, name, {
+    onStart: (state) => out.live.show(() => `restoring ${safe(state.name)}`),
+    onRestored: ({ name: title, root }) =>
+      out.result({ name, state: title, root: `${root}` }, () => `restored: ${safe(title)}`)
+  })
 }

@@ -7,7 +7,7 @@ import { count, momentText, operand, plural, safe, size } from '../output/format
 import { retainedNotice } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { reportRemovedStates, restoreRemovedStates } from './backup-locks.ts'
+import { bringBackStates, reportRemovedStates } from './backup-locks.ts'
 import { forceOption, isHidden } from './rm-locked.ts'
 
 export function addTrash(root: Command, program: Program): void {
@@ -100,7 +100,7 @@ async function restore(session: Session, selector: string, command: Command): Pr
   const all = await client.trash.list({ signal: session.signal })
   const hasEntry = all.some((entry) => entry.id === selector || isOf(entry, selector))
   // A thief may have bypassed the trash, or left an entry that fails or lacks the locked states.
-  const states = into === undefined ? await restoreRemovedStates(session, selector) : 0
+  const states = into === undefined ? await bringBackStates(session, selector) : 0
   if (hasEntry) await restoreFromTrash(session, client, select(all, selector)[0], into)
   if (!hasEntry && states === 0) throw noEntry(selector)
 }

@@ -1,5 +1,5 @@
 /** The calls that a browser with local authority makes to this machine. */
-import { type Context, redate, removeDamagedRecords } from '@cairn/backup'
+import { type Context, listStored, redate, removeDamagedRecords, restoreRemovedStates } from '@cairn/backup'
 import { phraseOf } from '@cairn/client'
 import type { LocalCallTable } from '@cairn/gateway/local'
 import { openHost } from '../session/host.ts'
@@ -10,7 +10,7 @@ import { listFolders } from './folders.ts'
 import { openRestores, type Restoring } from './restores.ts'
 import { listSchedules, pause, runNow, type Scheduling, saveSchedule, unschedule } from './schedules.ts'
 import { checkNotEmpty, estimate, exclusionsOf } from './selection.ts'
-import { bringBack, browse, listRemoved, listStored, search, versionsOf } from './states.ts'
+import { browse, listRemoved, search, versionsOf } from './states.ts'
 
 export interface MachineOptions extends Scheduling, Restoring {
   /** That of the node's HTTP API. */
@@ -63,7 +63,9 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
       redate(await contextOf(signal), name, { async confirm() {}, onRedated() {} }),
     stored: async (_, signal) => ({ backups: await listStored(await contextOf(signal)) }),
     removed: async (_, signal) => ({ backups: await listRemoved(await contextOf(signal)) }),
-    'bring-back': async ({ name }, signal) => bringBack(await contextOf(signal), name),
+    async 'bring-back'({ name }, signal) {
+      await restoreRemovedStates(await contextOf(signal), name)
+    },
     browse: async (request, signal) => browse(await contextOf(signal), request),
     search: async (request, signal) => search(await contextOf(signal), request),
     versions: async ({ name, path }, signal) => ({

@@ -1,4 +1,5 @@
 /** The target of a browser's restore: its default, its parts, the files that it overwrites, and its limit. */
+
 import { lstat, realpath } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
@@ -10,6 +11,7 @@ import {
   pathBelow,
   pathsOf,
   readRecord,
+  recordOf,
   restoreChanges,
   withMovedFolders
 } from '@cairn/backup'
@@ -18,7 +20,7 @@ import { CairnError, isUnreadable } from '@cairn/core'
 import type { BackupPlan, Conflicts, Destination, Source } from '@cairn/gateway/local'
 import { absolutePath, isFolder } from './folders.ts'
 import { selectionOf } from './selection.ts'
-import { parseSource, recordOf } from './states.ts'
+import { parseSource } from './states.ts'
 
 /** The most conflicts that a question names. */
 const CONFLICTS_MAX = 5

@@ -1,4 +1,5 @@
 /** The file selection of a backup for a browser: its exclusions, and an estimate of what a run would read. */
+
 import { realpath, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
@@ -12,6 +13,7 @@ import {
   pathBelow,
   pathsOf,
   readRecord,
+  recordOf,
   selectFiles,
   settingsOfArgs,
   sourcePathsOf,
@@ -22,7 +24,6 @@ import { walkPath } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'
 import type { BackupPlan, Estimate, LocalCalls } from '@cairn/gateway/local'
 import { absolutePath, linkedFolder } from './folders.ts'
-import { recordOf } from './states.ts'
 
 /** The most symlinks that an estimate names. */
 const LINKS_MAX = 5
