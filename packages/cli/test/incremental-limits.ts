@@ -1,15 +1,10 @@
 // limit: 180 s
 /** A put beyond a limit of its caches succeeds, and prints one warning. */
+
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import {
-  type IncrementalLimits,
-  sourcesOf,
-  trackLimits,
-  type UploadOptions,
-  uploadSources
-} from '@cairn/backup'
+import { preparePut, type UploadOptions } from '@cairn/backup'
 import { Command } from 'commander'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -17,17 +12,20 @@ import { act, type Program } from '../src/session/session.ts'
 import type { Scope } from './support/scope.ts'
 import { inSettledScope } from './support/settled.ts'
 
+type Limits = NonNullable<UploadOptions['limits']>
+
 const test = suite('incremental limits')
 const FOLDER = fileURLToPath(new URL('.', import.meta.resolve('commander')))
 
-async function put({ folder, url, node }: Scope, encrypt: boolean, max: Partial<IncrementalLimits>) {
+async function put({ folder, url, node }: Scope, encrypt: boolean, max: Limits) {
   const stderr = new PassThrough().setEncoding('utf8')
   const streams = { stdout: new PassThrough().resume(), stderr } as unknown as Program['streams']
   const program = { streams, exit: 0 }
-  const options: UploadOptions = { name: 'tree', ack: 'all', encrypt }
+  const options: UploadOptions = { name: 'tree', ack: 'all', encrypt, limits: max }
   let root = ''
   const action = act(program, async (session) => {
-    const { result } = await uploadSources(session, sourcesOf([FOLDER]), options, trackLimits(max))
+    const upload = await preparePut(session, FOLDER)
+    const { result } = await upload(options)
     root = `${result.cid}`
   })
   process.env.CAIRN_TOKEN = node.token
@@ -38,7 +36,7 @@ async function put({ folder, url, node }: Scope, encrypt: boolean, max: Partial<
   return { root, warnings: text.split('\n').filter((line) => line.includes('warning:')) }
 }
 
-const CASES: [Partial<IncrementalLimits>, RegExp][] = [
+const CASES: [Limits, RegExp][] = [
   [{ files: 2 }, /file cache is full at 2 files.*separate names/],
   [{ statBytes: 900 }, /file cache is full at 900 B/],
   [{ treeBlocks: 1 }, /structure cache is full at 1 block/],

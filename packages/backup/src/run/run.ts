@@ -10,6 +10,7 @@ import { CairnError, hasField, quoted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { BackupResult, SavedState } from '../api/results.ts'
 import type { FileSelection } from '../files/file-selection.ts'
+import { sourcesOf } from '../files/sources.ts'
 import { warnOfExposedKeys } from '../migrations/exposed-keys.ts'
 import { writeRecord } from '../policy/schedules.ts'
 import { type BackupRun, settingsText } from '../policy/settings.ts'
@@ -47,7 +48,9 @@ import { countChanges, summaryOf, summaryText } from './summary.ts'
 import { type RunWalk, startWalk } from './walk.ts'
 
 /** What a command adds to a run. */
-export interface RunHooks extends Pick<UploadOptions, 'input' | 'onEncrypt' | 'onStored' | 'passMs'> {
+export interface RunHooks extends Pick<UploadOptions, 'onEncrypt' | 'onStored' | 'passMs'> {
+  /** Called first, if the path is `-`. */
+  openInput?(): AsyncIterable<Uint8Array>
   /** Called once the run is known to have something to save. */
   onStart?(): Promise<void>
 }
@@ -57,8 +60,9 @@ export async function backUp(
   caller: Context,
   paths: readonly string[],
   options: RunOptions,
-  { onStart, input, passMs = PASS_MS, ...hooks }: RunHooks = {}
+  { onStart, openInput, passMs = PASS_MS, ...hooks }: RunHooks = {}
 ): Promise<BackupResult> {
+  const input = openInput !== undefined && sourcesOf(paths).root === '-' ? openInput() : undefined
   const context = withNodeInfo(caller)
   await checkClock(context)
   const plan = await planRun(context, paths, options)

@@ -6,7 +6,7 @@
 import type { Client } from '@cairn/client'
 import { CairnError, isUnreadable, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { type LockedState, lockedStates, ownLocks, type StateOfLock } from './own-locks.ts'
+import { type LockedState, lockedStates, type StateOfLock } from './own-locks.ts'
 import { allBackups } from './states.ts'
 
 export { type LockedState, ownLocks } from './own-locks.ts'

@@ -3,13 +3,15 @@
  * reads and sends only what the name does not retain yet.
  */
 
+import { basename, resolve } from 'node:path'
 import type { PutResult } from '@cairn/client'
-import { CairnError, omitUndefined, safe } from '@cairn/core'
+import { CairnError, omitUndefined, quoted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { limitWarnings, trackLimits } from '../caches/incremental-limits.ts'
+import { type IncrementalLimits, limitWarnings, trackLimits } from '../caches/incremental-limits.ts'
 import { openStatCache, type StatCache } from '../caches/stat-cache.ts'
 import { type OpenTreeCache, openTreeCache } from '../caches/tree-cache.ts'
 import { type FileSelection, selectFiles } from '../files/file-selection.ts'
+import { metadataOptions } from '../files/posix-metadata.ts'
 import type { Sources } from '../files/sources.ts'
 import { measure } from '../files/tree-size.ts'
 import { type PartialTree, partialNameOf, partialText, savePartial } from '../states/partial.ts'
@@ -32,6 +34,8 @@ import { findUnchangedTree } from './unchanged.ts'
 export interface UploadOptions extends PutSourcesOptions {
   /** Called once the content is stored, before the warnings about earlier states. */
   onStored?: ((uploaded: Uploaded) => void | Promise<void>) | undefined
+  /** Overrides the limits of the caches. */
+  limits?: Partial<IncrementalLimits>
 }
 
 export interface Uploaded {
@@ -46,6 +50,8 @@ export interface Uploaded {
   files: number
   /** Whether the name has a partial state, which is now obsolete. */
   hasPartial: boolean
+  /** A sentence with the command that restores it. */
+  restoreHint: string
 }
 
 /** Ends a put before it updates the name, because its walk has ended early. */
@@ -63,14 +69,14 @@ class EndOfPass extends Error {
 export async function uploadSources(
   context: Context,
   sources: Sources,
-  requested: UploadOptions,
-  limits = trackLimits()
+  requested: UploadOptions
 ): Promise<Uploaded> {
   const { reporter } = context
   const options = { ...omitUndefined({ replicas: context.defaults.replicas }), ...requested }
   const { encrypt, isNewlyEncrypted } = await encryptionFor(context, options)
   if (encrypt) await options.onEncrypt?.()
   const startedMs = performance.now()
+  const limits = trackLimits(options.limits)
   const job = { context, sources, options, encrypt, limits }
   const stored = (await storeUnchanged(job)) ?? (await storeInPasses(job))
   const { result, selection } = stored
@@ -80,13 +86,24 @@ export async function uploadSources(
   for (const warning of limitWarnings(limits)) reporter.warn(warning)
   if (result.ref !== undefined) await warnOfNameCollisions(client, result.ref, reporter)
   const files = sources.root === '-' ? 1 : selection.files()
-  const uploaded = { ...stored, elapsedMs: performance.now() - startedMs, files }
+  const restoreHint = restoreHintOf(job, stored)
+  const uploaded = { ...stored, elapsedMs: performance.now() - startedMs, files, restoreHint }
   await options.onStored?.(uploaded)
   if (isNewlyEncrypted && result.ref !== undefined) await warnOfReadableStates(context, client, result.ref)
   return uploaded
 }
 
-type Stored = Omit<Uploaded, 'elapsedMs' | 'files'>
+type Stored = Omit<Uploaded, 'elapsedMs' | 'files' | 'restoreHint'>
+
+/** The target differs from the source, so that the command does not write into it. */
+function restoreHintOf({ sources, options }: Job, { name, result: { ref, cid } }: Stored): string {
+  // Fall back to the CID: a leading dash looks like an option, and some shells cannot quote a newline.
+  const what = ref === undefined || name === undefined || /^-|\p{Cc}/u.test(name) ? `${cid}` : quoted(name)
+  const target = quoted(`restored-${basename(resolve(sources.root)) || 'root'}`)
+  const how =
+    sources.root === '-' ? `cat ${what}` : `${options.isBackup ? 'restore' : 'get'} ${what} -o ${target}`
+  return `Restore with: ${['cairn', how, ...metadataOptions(options)].join(' ')}`
+}
 
 /** Commits the name's own tree again. Undefined unless that is known to equal the folder. */
 async function storeUnchanged(job: Job): Promise<Stored | undefined> {

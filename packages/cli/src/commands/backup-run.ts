@@ -4,14 +4,10 @@ import {
   type BackupOptions,
   backUp,
   dryRun,
-  type Reporter,
-  type RunOptions,
   type SavedState,
   type SettingFlags,
-  type Sources,
   settingsOf,
   settingsText,
-  sourcesOf,
   summaryText
 } from '@cairn/backup'
 import { omitUndefined } from '@cairn/core'
@@ -23,7 +19,7 @@ import { safe } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import type { GlobalOptions, Session } from '../session/session.ts'
 import { confirmPhrase, offerEncryption, remindOfPhrase } from './backup-phrase.ts'
-import { report, restoreHint } from './put-report.ts'
+import { report } from './put-report.ts'
 
 export interface BackupFlags
   extends SettingFlags,
@@ -53,7 +49,7 @@ export function flagsOf(command: Command): BackupFlags & ScheduleFlags {
 const pathsIn = (operands: readonly string[], flags: BackupFlags): readonly string[] =>
   flags.stdinFromCommand === true ? ['-'] : operands
 
-function optionsOf(flags: BackupFlags): RunOptions {
+function optionsOf(flags: BackupFlags) {
   const { name, encrypt, replicas, allowShrink, cache } = flags
   const liftsPurged = flags.exclude === false
   return {
@@ -72,24 +68,23 @@ export async function runBackup(
 ): Promise<number> {
   const { out, signal } = session
   try {
-    const paths = pathsIn(operands, flags)
-    const sources = sourcesOf(paths)
-    const stdin = () =>
-      flags.stdinFromCommand === true ? outputOfCommand(operands, signal) : out.streams.stdin
-    const emit: Reporter['emit'] = (event) =>
-      event.type === 'saved'
-        ? printSaved(out, flags.name, sources, event.state)
-        : session.reporter.emit(event)
+    let restoreHint = ''
+    const emit: typeof session.reporter.emit = (event) =>
+      event.type === 'saved' ? printSaved(out, event.state, restoreHint) : session.reporter.emit(event)
     const context = {
       ...session,
       reporter: { ...session.reporter, emit },
       offerEncryption: () => offerEncryption(session)
     }
-    const result = await backUp(context, paths, optionsOf(flags), {
-      input: sources.root === '-' ? stdin() : undefined,
+    const result = await backUp(context, pathsIn(operands, flags), optionsOf(flags), {
+      openInput: () =>
+        flags.stdinFromCommand === true ? outputOfCommand(operands, signal) : out.streams.stdin,
       onStart: () => remindOfPhrase(session),
       onEncrypt: () => confirmPhrase(session),
-      onStored: (uploaded) => report(out, { ack: 'all', isBackup: true }, sources, uploaded)
+      onStored(uploaded) {
+        restoreHint = uploaded.restoreHint
+        report(out, { ack: 'all', isBackup: true }, uploaded)
+      }
     })
     if (result.retentionError === undefined) return exitOf(result)
     return fail(out, 'backup saved, but old states were not removed', result.retentionError)
@@ -110,14 +105,14 @@ function fail(out: Output, outcome: string, error: unknown): number {
   return failure.exit
 }
 
-function printSaved(out: Output, name: string, sources: Sources, state: SavedState): void {
-  const { title, root, skipped, summary, settings } = state
+function printSaved(out: Output, state: SavedState, restoreHint: string): void {
+  const { title, root, skipped, summary } = state
   const text = () => `${safe(title)}  ${summaryText(summary)} added`
   if (state.isPending) {
     out.result({ title, root, pending: true, skipped, summary }, text)
     return
   }
-  out.info(restoreHint({ name, root }, sources, { ...settings, isBackup: true }))
+  out.info(restoreHint)
   if (state.isNew) out.result({ title, root, skipped, summary }, text)
   else if (out.json) out.result({ latest: title, skipped, summary }, () => '')
 }

@@ -1,19 +1,11 @@
 /** `cairn cid`: compute the CID that a put would produce, without a node. */
 
-import { checkNotOwn, type SelectionOptions, selectFiles, sourcesOf } from '@cairn/backup'
-import { createCdc, fileBlocks, treeBlocks } from '@cairn/blocks'
-import { walkPath } from '@cairn/blocks/fs'
-import { omitUndefined } from '@cairn/core'
+import { blocksOfPut, type UploadOptions } from '@cairn/backup'
 import type { Command } from 'commander'
 import { plural, size } from '../output/format.ts'
-import { type parseChunker, parseHash } from '../session/parse.ts'
+import { parseHash } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { chunkerOption, treeFlags } from './options.ts'
-
-interface CidFlags extends SelectionOptions {
-  chunker?: ReturnType<typeof parseChunker>
-  hash?: ReturnType<typeof parseHash>
-}
 
 export function addCid(root: Command, program: Program): void {
   const command = root
@@ -25,15 +17,10 @@ export function addCid(root: Command, program: Program): void {
   treeFlags(command).action(act(program, cid))
 }
 
-async function cid({ home, out, signal }: Session, path: string, command: Command): Promise<void> {
-  const { hash, chunker, ...flags } = command.opts<CidFlags>()
-  await checkNotOwn(sourcesOf([path]), home)
-  const selection = selectFiles({ ...flags, strict: true }, { home })
-  const options = omitUndefined({ hash, chunker: chunker === 'cdc' ? createCdc().chunker() : undefined })
-  const blocks =
-    path === '-'
-      ? fileBlocks(out.streams.stdin, options)
-      : treeBlocks(walkPath(path, { ...selection.how, atOnce: true }), options)
+async function cid(session: Session, path: string, command: Command): Promise<void> {
+  const { out, signal } = session
+  const input = path === '-' ? out.streams.stdin : undefined
+  const blocks = await blocksOfPut(session, path, { ...command.opts<Omit<UploadOptions, 'ack'>>(), input })
   let count = 0
   let next = await blocks.next()
   while (!next.done) {

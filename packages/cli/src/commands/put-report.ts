@@ -1,10 +1,9 @@
 /** The result and warnings of a put. */
 
-import { basename, resolve } from 'node:path'
-import { type MetadataOptions, metadataOptions, type Sources, type Uploaded } from '@cairn/backup'
+import type { Uploaded } from '@cairn/backup'
 import type { PutResult } from '@cairn/client'
 import { EXCLUDED_PREFIX, omitUndefined } from '@cairn/core'
-import { duration, plural, quoted, rate, safe, size } from '../output/format.ts'
+import { duration, plural, rate, safe, size } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
 import type { parseAck } from '../session/parse.ts'
@@ -15,7 +14,7 @@ const REASONS_MAX = 3
 const WAITING = 'waiting for a member'
 const CATCH_UP = 'The missing copies are made automatically once more nodes are available; see cairn status.'
 
-export interface ReportFlags extends MetadataOptions {
+export interface ReportFlags {
   ack: ReturnType<typeof parseAck>
   isBackup?: boolean
   keep?: number
@@ -24,7 +23,7 @@ export interface ReportFlags extends MetadataOptions {
   verbose?: boolean
 }
 
-export function report(out: Output, flags: ReportFlags, sources: Sources, uploaded: Uploaded): void {
+export function report(out: Output, flags: ReportFlags, uploaded: Uploaded): void {
   const { ack, onlyCid, lifetime, keep } = flags
   const { name, result, elapsedMs, unchanged, selection } = uploaded
   const named = result.ref
@@ -57,22 +56,8 @@ export function report(out: Output, flags: ReportFlags, sources: Sources, upload
     if (blocks > 0) out.info(out.prose('dim', rateText))
     if (same.files > 0) out.info(`${plural(same.files, 'file')} unchanged (${size(same.bytes)})`)
     if (named !== undefined) out.info(`${refLine(named)}\n${acknowledgedBy(named.receipts)}`)
-    out.info(restoreHint({ name: named && name, root: result.cid }, sources, flags))
+    out.info(uploaded.restoreHint)
   }
-}
-
-/** The target differs from the source, so that the command does not write into it. */
-export function restoreHint(
-  { name, root }: { name: string | undefined; root: PutResult['cid'] },
-  sources: Sources,
-  flags: Omit<ReportFlags, 'ack'>
-): string {
-  // Fall back to the CID: a leading dash looks like an option, and some shells cannot quote a newline.
-  const what = name === undefined || /^-|\p{Cc}/u.test(name) ? `${root}` : quoted(name)
-  const target = quoted(`restored-${basename(resolve(sources.root)) || 'root'}`)
-  const how =
-    sources.root === '-' ? `cat ${what}` : `${flags.isBackup ? 'restore' : 'get'} ${what} -o ${target}`
-  return `Restore with: ${['cairn', how, ...metadataOptions(flags)].join(' ')}`
 }
 
 /** Warns of options that have no effect without `--name`. */

@@ -1,13 +1,6 @@
 /** `cairn put`: store a file, a directory or stdin, and wait for the holders' receipts. */
 
-import {
-  checkNotOwn,
-  retainedStates,
-  sourcesOf,
-  type UploadOptions,
-  uploadSources,
-  warnOfExposedKeys
-} from '@cairn/backup'
+import { preparePut, type UploadOptions } from '@cairn/backup'
 import { parseDigestNames } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
@@ -72,8 +65,7 @@ export function addPut(root: Command, program: Program): void {
 async function put(session: Session, path: string, command: Command): Promise<number> {
   const { out } = session
   const { expect: digest, receipts: receiptsPath, ...flags } = command.opts<PutFlags>()
-  const sources = sourcesOf([path])
-  await checkNotOwn(sources, session.home)
+  const upload = await preparePut(session, path)
   await session.targets() // a command without a node must not create the receipt file
   const expect = digest === undefined ? undefined : await expectedOf(digest, path)
   let receipts = receiptsPath === undefined ? undefined : await writeReceipts(receiptsPath)
@@ -82,17 +74,15 @@ async function put(session: Session, path: string, command: Command): Promise<nu
     receipts = undefined
     await open?.close()
   }
-  const { result, selection } = await uploadSources(session, sources, {
+  const { result, selection } = await upload({
     ...flags,
     ...omitUndefined({ expect, onReceipt: receipts?.add }),
     input: path === '-' ? out.streams.stdin : undefined,
     async onStored(uploaded) {
       await closeReceipts()
-      report(out, flags, sources, uploaded)
+      report(out, flags, uploaded)
     }
   }).finally(closeReceipts) // receipts that came before a failure stay valid
-  const states = result.ref === undefined ? [] : retainedStates(result.ref)
-  await warnOfExposedKeys(session, states, { root: path, found: selection.dataDirectories() })
   if (selection.unread.length > 0) return EXIT.incomplete
   // With --ack quorum or one, missing replicas are expected and are not a failure.
   return result.replicas < result.wanted && flags.ack === 'all' ? EXIT.underReplicated : EXIT.ok

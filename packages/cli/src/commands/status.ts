@@ -1,6 +1,6 @@
 /** `cairn status`: health verdict, reason and figures for the network or for one CID. */
 
-import { describePart, resolveState } from '@cairn/backup'
+import { describePart, type LostFiles, lostFilesAmong, lostFilesOf, resolveState } from '@cairn/backup'
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import { problemLines, type Summary, withoutCiphertext } from '@cairn/client/internal'
 import { quotaText, seatText } from '@cairn/core'
@@ -13,7 +13,6 @@ import { peopleLines } from '../output/people.ts'
 import { act, type Program, type Session } from '../session/session.ts'
 import { settledStatus } from '../session/settled-status.ts'
 import { type BackupProblem, backupProblems, listBackups } from './backup-problems.ts'
-import { type LostFiles, lostFilesAmong, lostFilesOf } from './lost-files.ts'
 import { scrubText } from './scrub.ts'
 import { reportReadiness } from './status-ready.ts'
 import { summariesOf, summaryText } from './status-summary.ts'

@@ -1,9 +1,9 @@
 /** The paths of the files that have lost blocks. A client finds them, because only it can decrypt paths. */
 import { posix } from 'node:path'
-import { blocksOf, find } from '@cairn/backup'
 import { isDamagedFile, keptAs, type UnreadablePart, walk } from '@cairn/blocks'
 import type { Client, DagStatus } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
+import { blocksOf, find } from '../states/dag.ts'
 
 /** Paths that one listing has. */
 const PATHS_MAX = 1_000
