@@ -5,7 +5,7 @@
 import { readdirSync, statSync } from 'node:fs'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { commonParent } from '@cairn/backup'
+import { commonParent } from '../../packages/backup/test/support/internals.ts'
 import { type Bench, LONG_COMMAND_MS, measureStep, type Tool } from './backup-tools.ts'
 import { run } from './daemons.ts'
 

@@ -15,6 +15,7 @@ const UNTESTED: Record<string, string> = {
   'packages/backup/test/inspect/': 'needs nodes: see packages/cli/test',
   'packages/backup/test/upload/': 'needs nodes: see packages/cli/test',
   'packages/backup/test/restore/': 'needs nodes: see packages/cli/test',
+  'packages/backup/test/schedules/': 'needs the CLI: see test/backup',
   'packages/backup/test/migrations/': 'needs nodes: see packages/cli/test/trees',
   'packages/cli/test/migrations/': 'needs nodes: see packages/cli/test/local and test/names/siblings.ts',
   'packages/gateway/test/migrations/': 'see packages/gateway/test/routes/signed-links.ts',

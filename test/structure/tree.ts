@@ -113,6 +113,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'restore',
     'inspect',
     'run',
+    'schedules',
     'recovery'
   ],
   cli: ['migrations', 'output', 'session', 'machine', 'local', 'commands'],

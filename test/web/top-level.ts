@@ -3,11 +3,11 @@
 /** Items of the top level that the random actions lack: backups, encrypted names, pins and buckets. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { readRecord } from '@cairn/backup'
 import type { Client } from '@cairn/client'
 import type { Page } from 'playwright-core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { readRecord } from '../../packages/backup/test/support/internals.ts'
 import { ownSecret } from '../../packages/cli/test/support/internals.ts'
 import { cairn, clientOf, lastJson, type Node, withNodes } from '../support/nodes.ts'
 import {

@@ -19,49 +19,24 @@ export type {
 export { type Backups, createBackups } from './backups.ts'
 export { settlingTimeMs } from './caches/settling-time.ts'
 export { applyMetadata } from './files/apply-metadata.ts'
-export { selectFiles } from './files/file-selection.ts'
-export { exclusionArguments, exclusionLines, withMovedFolders } from './files/folder-exclusions.ts'
-export { checkNotOwn } from './files/own-directories.ts'
 export { METADATA_FILE } from './files/posix-metadata.ts'
-export { commonParent, pathBelow, sourcesOf } from './files/sources.ts'
-export { measure } from './files/tree-size.ts'
+export { pathBelow } from './files/sources.ts'
 export { diffStates, diffVersions } from './inspect/diff.ts'
 export { type LostFiles, lostFilesAmong, lostFilesOf } from './inspect/lost-files.ts'
 export { openPath } from './inspect/open-path.ts'
 export { verifyPath } from './inspect/verify.ts'
 export { listVersions } from './inspect/versions.ts'
 export { hiddenText, incompleteText } from './policy/messages.ts'
-export { overdue, type ScheduleProblem, scheduleProblems, scheduleReports } from './policy/problems.ts'
-export {
-  delayAfter,
-  isDue,
-  isOverdue,
-  isSampleDue,
-  nextRunMs,
-  type OnDamaged,
-  pathsOf,
-  type Runs,
-  readRecord,
-  readRecords,
-  removeDamagedRecords,
-  removeRecord,
-  type Schedule,
-  writeRecord
-} from './policy/schedules.ts'
-export {
-  type BackupSettings,
-  isSettingArg,
-  type SettingFlags,
-  settingsOf,
-  settingsOfArgs,
-  settingsText
-} from './policy/settings.ts'
+export { type ScheduleProblem, scheduleProblems, scheduleReports } from './policy/problems.ts'
+export { delayAfter, hasSchedules, type Schedule } from './policy/schedules.ts'
+export { type SettingFlags, settingsOf, settingsText } from './policy/settings.ts'
 export { parseTimeZone } from './policy/time-zone.ts'
 export { meter } from './progress/meter.ts'
 export { rollbackMetadata } from './recovery/digest-order.ts'
 export { isTopLost } from './recovery/fall-back.ts'
 export { recoverName } from './recovery/recover-name.ts'
 export { type RecoveryEvent, type RecoveryRow, recoverNames } from './recovery/recover-names.ts'
+export { defaultDestination, formerPlan, type Part, planRestore } from './restore/destination.ts'
 export { download, targetOf } from './restore/download.ts'
 export { restoreChanges } from './restore/dry-run.ts'
 export { type FoundTree, findOnDisk, restoreFromDisk } from './restore/from-disk.ts'
@@ -79,16 +54,15 @@ export { redate } from './run/redate.ts'
 export { remainsOfBackup, removeBackup } from './run/removal.ts'
 export { rewrite } from './run/rewrite.ts'
 export { backUp } from './run/run.ts'
-export { saveSchedule } from './run/scheduling.ts'
 export { findFiles } from './run/search.ts'
 export { summaryText } from './run/summary.ts'
-export { find } from './states/dag.ts'
+export { earlierSchedule, removeSchedule, saveSchedule } from './schedules/changes.ts'
+export type { Jobs } from './schedules/jobs.ts'
+export { createScheduler, type Scheduler } from './schedules/scheduler.ts'
 export { parseDagPath } from './states/dag-path.ts'
-export { sourcePathsOf } from './states/description.ts'
-export { descriptionIfReadable, knownOriginOf } from './states/descriptions.ts'
 export { removedLockedStates, restoreRemovedStates } from './states/locks.ts'
 export { leaseStatus, lostRootTest } from './states/losses.ts'
-export { recordOf } from './states/record.ts'
+export { checkedEstimate, exclusionsOf } from './states/next-run.ts'
 export { nextStateMs, resolveState, savedMsOf, titleAt, withFileBytes } from './states/states.ts'
 export type { Change } from './states/tree-diff.ts'
 export { encrypts, needSecret } from './upload/encryption-choice.ts'

@@ -1,6 +1,7 @@
 // limit: 120 s
+
 import { join } from 'node:path'
-import { readRecord } from '@cairn/backup'
+import { scheduleReports } from '@cairn/backup'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inProcess, inScope } from './support/scope.ts'
@@ -37,7 +38,7 @@ test('the output of a command becomes a state only if the command succeeds', () 
     assert.is((await cairn('backup', 'ls', 'db')).stdout.match(/^db@/gm)?.length, 1)
 
     assert.is((await run(['schedule', '--every', '1d'], ['pg_dump', '-Fc', 'shop'])).exit, 0)
-    const { paths, args } = (await readRecord(home, 'schedule', 'db')) ?? {}
+    const { paths, args } = (await scheduleReports(home, Date.now())).reports[0]?.schedule ?? {}
     assert.equal(
       [paths, args],
       [

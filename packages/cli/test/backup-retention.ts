@@ -1,14 +1,16 @@
 /** A backup remembers its settings, reports what it removes or leaves out, and distrusts wrong dates. */
 // limit: 300 s
-import { chmod, readFile, rm, writeFile } from 'node:fs/promises'
+
+import { hash } from 'node:crypto'
+import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { writeRecord } from '@cairn/backup'
+import { createScheduler } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { watchNode } from '../src/local/alert-monitor.ts'
-import { runScheduler } from '../src/local/backup-scheduler.ts'
+import { backupJobs } from '../src/local/backup-jobs.ts'
 import { until } from '../src/local/processes.ts'
 import { jsonLines, type RunOptions, cairn as spawnCairn } from './support/run.ts'
 import { inProcess, inScope, type Scope } from './support/scope.ts'
@@ -99,7 +101,12 @@ test('the states and the schedule of version 0.2.0 keep their retention', () =>
     await b.addStates(...daysAgo(32))
     assert.match((await b.elsewhere()).stderr, 'has 33 states, and its retention is not known')
     const args = ['--name=b', '--keep-last=33', '--exclude=new*']
-    await writeRecord(home, 'schedule', { name: 'b', path: b.tree, everyMs: DAY_MS, args, createdMs: 1 })
+    const schedule = { v: 1, name: 'b', path: b.tree, everyMs: DAY_MS, args, createdMs: 1 }
+    await mkdir(join(home, 'backups'), { recursive: true })
+    await writeFile(
+      join(home, 'backups', `${hash('sha256', 'b').slice(0, 32)}.schedule`),
+      JSON.stringify(schedule)
+    )
     await b.run()
     assert.equal([(await b.states()).length, await b.files()], [33, ['version']])
     await b.elsewhere('--keep-last', '34')
@@ -128,7 +135,13 @@ async function scheduledRun({ folder, url }: Scope): Promise<string> {
   const over = new AbortController()
   const problems = [{ earliestMs: 0, message: '', hint: '' }]
   const clock = { problem: async () => problems.pop() ?? void add('the clock is set') }
-  const running = runScheduler({ home, url, clock, out: { info: add, warn: add }, signal: over.signal })
+  const out = { info: add, warn: add }
+  const running = createScheduler(home).run({
+    jobs: backupJobs({ home, url, out }),
+    clock,
+    out,
+    signal: over.signal
+  })
   await until(() => /backup b saved|NOT saved/.test(log.join()) || undefined, { limitMs: 60_000 })
   over.abort()
   await running

@@ -1,8 +1,9 @@
 /** `cairn backup` with a real node process: restore, retention, schedules and timing. */
 // limit: 240 s
+
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { delayAfter, nextStateMs, readRecords, titleAt } from '@cairn/backup'
+import { delayAfter, hasSchedules, nextStateMs, scheduleReports, titleAt } from '@cairn/backup'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { leftOf, parseEvery, parseTimeOfDay } from '../src/commands/backup.ts'
@@ -89,7 +90,7 @@ backup('a schedule survives a restart of the node, reports its failures, and end
     const env = { CAIRN_HOME: join(folder, 'home') }
     const run = (...args: string[]) => cairn(args, { env })
     const start = () => run('start', '-d', '--port', '0', '--replicas', '1', '--capacity', '100MB')
-    const runs = () => readRecords(env.CAIRN_HOME, 'runs').then((all) => all.get('p'))
+    const runs = () => scheduleReports(env.CAIRN_HOME, Date.now()).then(({ reports }) => reports[0]?.runs)
     const photos = join(folder, 'photos')
     const notes = join(folder, 'notes.txt')
     const schedule = () =>
@@ -114,7 +115,7 @@ backup('a schedule survives a restart of the node, reports its failures, and end
       await start()
       assert.ok(await until(async () => (await runs())?.successMs, { limitMs: 40_000 }))
       assert.is((await run('backup', 'unschedule', 'p')).exit, 0)
-      assert.is((await readRecords(env.CAIRN_HOME, 'schedule')).size, 0)
+      assert.not(await hasSchedules(env.CAIRN_HOME))
       assert.equal(
         jsonLines((await run('ls', 'p/photos', '--json')).stdout).map(({ name }) => name),
         ['a.jpg']

@@ -1,4 +1,5 @@
 /** The paths of one put or backup. Several paths form one tree, which starts at their common parent. */
+import { stat } from 'node:fs/promises'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import type { TreeEntry } from '@cairn/blocks'
 import { type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
@@ -73,4 +74,10 @@ async function* walkSeveral(paths: Sources['paths'], options: WalkPathOptions): 
     })
     for await (const entry of entries) yield { ...entry, path: inTree.concat(entry.path) }
   }
+}
+
+/** False also for a path that cannot be examined. That error shows when the path is used. */
+export async function isDirectoryAt(path: string): Promise<boolean> {
+  const [result] = await Promise.allSettled([stat(path)])
+  return result.status === 'fulfilled' && result.value.isDirectory()
 }

@@ -27,7 +27,7 @@ function problemsOf(schedule: Schedule, runs: Runs | undefined, nowMs: number): 
   return problems
 }
 
-export function overdue(name: string, reason: string | undefined): ScheduleProblem {
+function overdue(name: string, reason: string | undefined): ScheduleProblem {
   const message = `the backup ${safe(name)} is overdue${reason === undefined ? '' : `: ${safe(reason)}`}`
   return { problem: 'overdue', name, message }
 }
@@ -42,8 +42,13 @@ async function readSchedules(home: string) {
 
 /** The problems of a data directory's schedules, for alerts. A damaged file counts as an overdue backup. */
 export async function scheduleProblems(home: string, nowMs: number): Promise<ScheduleProblem[]> {
-  const { schedules, damaged } = await readSchedules(home)
-  return [...schedules.flatMap(({ schedule, runs }) => problemsOf(schedule, runs, nowMs)), ...damaged]
+  try {
+    const { schedules, damaged } = await readSchedules(home)
+    return [...schedules.flatMap(({ schedule, runs }) => problemsOf(schedule, runs, nowMs)), ...damaged]
+  } catch (error) {
+    // An unreadable folder of schedules stops backups, and must not stop the other alerts.
+    return [overdue('schedule', (error as Error).message)]
+  }
 }
 
 interface ScheduleReport {

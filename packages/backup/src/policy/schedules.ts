@@ -4,13 +4,14 @@
  * The node also writes `ID.schedule` for a browser with local authority.
  * Times are wall-clock times, because they must survive reboots and include sleep.
  */
+
 import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { ifExists, replaceFile } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { isInFuture } from './retention.ts'
-import type { BackupRun } from './settings.ts'
+import { type BackupRun, type BackupSettings, settingsOfArgs } from './settings.ts'
 import { fromLocalMs, isTimeZone, toLocalMs } from './time-zone.ts'
 
 const VERSION = 1
@@ -119,6 +120,11 @@ export async function readRecords<K extends keyof Records>(
     if (record) records.set(record.name, record)
   }
   return records
+}
+
+/** A damaged schedule counts too. */
+export async function hasSchedules(home: string): Promise<boolean> {
+  return ((await ifExists(readdir(folderOf(home)))) ?? []).some((file) => file.endsWith('.schedule'))
 }
 
 /** Removes the schedules and outcomes that cannot be used. */
@@ -233,3 +239,14 @@ export function isSampleDue(
 }
 
 export const pathsOf = ({ path, paths = [path] }: Schedule): string[] => paths
+
+/** The settings of a schedule, unless a run has applied them to its backup. */
+export function unappliedSettings(
+  schedule: Schedule | undefined,
+  remembered: BackupSettings
+): BackupSettings {
+  if (schedule === undefined || schedule.createdMs === remembered.scheduleMs) return {}
+  return { ...settingsOfArgs(schedule.args), scheduleMs: schedule.createdMs }
+}
+
+export const savesCommand = ({ args }: Schedule): boolean => args.includes('--stdin-from-command')

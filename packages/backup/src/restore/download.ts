@@ -1,6 +1,6 @@
 /** Resumable, verified download of a file or directory, for a restore and for `cairn get`. */
 
-import { lstat, realpath, stat as statOf } from 'node:fs/promises'
+import { lstat, realpath } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
 import { folderOf, type GetBlock, stat } from '@cairn/blocks'
 import { type WriteProgress, type Written, writeTree } from '@cairn/blocks/fs'
@@ -10,6 +10,7 @@ import type { Context } from '../api/context.ts'
 import type { RestoreOptions } from '../api/options.ts'
 import type { RestoreResult } from '../api/results.ts'
 import { metadataRestore } from '../files/apply-metadata.ts'
+import { isDirectoryAt } from '../files/sources.ts'
 import { meter } from '../progress/meter.ts'
 import { coverageOf } from '../states/coverage.ts'
 import { blocksOf, find, withRetainedNodes, withRoot } from '../states/dag.ts'
@@ -197,14 +198,6 @@ export async function targetOf(output: string | undefined, name: string, type: s
   throw new CairnError('NOT_FOUND', `there is no folder ${folder} to write to`, {
     hint: `create it first: mkdir -p ${quoted(folder)}`
   })
-}
-
-async function isDirectoryAt(path: string): Promise<boolean> {
-  try {
-    return (await statOf(path)).isDirectory()
-  } catch {
-    return false // any other error shows when the file is written
-  }
 }
 
 export function progressOf({ reporter }: Context, total: number): (progress: WriteProgress) => void {

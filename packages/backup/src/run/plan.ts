@@ -3,19 +3,18 @@
 import { existsSync } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { isDeepStrictEqual } from 'node:util'
-import { walkPath } from '@cairn/blocks/fs'
 import { ifExists } from '@cairn/blocks/node'
 import type { Ref } from '@cairn/client'
 import { backupReportOf, CairnError, isUnreadable, omitUndefined, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { BackupOptions } from '../api/options.ts'
-import { selectFiles } from '../files/file-selection.ts'
 import { withMovedFolders } from '../files/folder-exclusions.ts'
 import { checkNotOwn } from '../files/own-directories.ts'
+import { hasFiles } from '../files/source-checks.ts'
 import { includesPath, type Sources, sourcesOf } from '../files/sources.ts'
 import { implausibleGapMs } from '../policy/retention.ts'
-import { readRecord } from '../policy/schedules.ts'
-import { type BackupSettings, type Interval, settingsOfArgs } from '../policy/settings.ts'
+import { readRecord, unappliedSettings } from '../policy/schedules.ts'
+import type { BackupSettings, Interval } from '../policy/settings.ts'
 import { sourcePathsOf } from '../states/description.ts'
 import { partialOf } from '../states/partial.ts'
 import { absolutePaths, hasEncryptedStates, isNameTaken, nameTakenError } from '../states/plain-name.ts'
@@ -95,8 +94,6 @@ export async function planRun(
     )
   }
   const schedule = await readRecord(home, 'schedule', name)
-  const isNew = schedule !== undefined && schedule.createdMs !== remembered.scheduleMs
-  const scheduled = isNew && { ...settingsOfArgs(schedule.args), scheduleMs: schedule.createdMs }
   const states = await statesOf(client, name, signal)
   const lastRun = (ref && backupReportOf(ref)) ?? states[0]
   const gapMs = lastRun && implausibleGapMs(lastRun.atMs, Date.now())
@@ -107,7 +104,7 @@ export async function planRun(
   const changes: BackupSettings = {
     ...(await unpublishedRun(context, { options, ref }))?.run?.changes,
     ...rememberedSelection({ ref, recorded: remembered, previous }, sources),
-    ...scheduled,
+    ...unappliedSettings(schedule, remembered),
     ...requested,
     ...(options.liftsPurged === true && { purged: [] }),
     ...omitUndefined({ gapMs })
@@ -212,11 +209,4 @@ export async function* nonEmpty(input: AsyncIterable<Uint8Array>): AsyncGenerato
   throw new CairnError('NOT_FOUND', 'the input is empty', {
     hint: 'check the program that writes it; to store empty input, add --allow-shrink'
   })
-}
-
-async function hasFiles(path: string, put: UploadOptions, home: string): Promise<boolean> {
-  for await (const { type } of walkPath(path, selectFiles(put, { home }).how)) {
-    if (type !== 'directory') return true
-  }
-  return false
 }

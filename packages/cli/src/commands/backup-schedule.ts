@@ -1,17 +1,16 @@
 /** `cairn backup schedule|unschedule`: the backups that a node runs in the background. */
 
 import { resolve } from 'node:path'
-import { pathBelow, pathsOf, removeRecord, type Schedule, saveSchedule, settingsText } from '@cairn/backup'
+import { earlierSchedule, removeSchedule, saveSchedule, settingsText } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
-import { savesCommand } from '../machine/schedules.ts'
 import { scheduleText } from '../output/backup-texts.ts'
 import { duration, quoted, safe } from '../output/format.ts'
 import { clusterHomes, hasNode, readRunning } from '../session/home.ts'
 import type { Session } from '../session/session.ts'
 import { prepareEncryption } from './backup-phrase.ts'
 import { flagsOf } from './backup-run.ts'
-import { earlierSchedule, mergeOptions } from './schedule-change.ts'
+import { mergeOptions } from './schedule-change.ts'
 
 export async function schedule(session: Session, inputs: string[], command: Command): Promise<void> {
   const { home, out } = session
@@ -29,20 +28,22 @@ export async function schedule(session: Session, inputs: string[], command: Comm
     settings,
     hidden,
     hasStates,
-    waitMs
+    waitMs,
+    warning
   } = await saveSchedule(session, {
     ...options,
     name,
     paths,
     timeZone: flags.timeZone ?? keptZone,
     isRunning,
+    earlier,
     prepareEncryption: (choice) => prepareEncryption(session, { ...choice, isRunning })
   })
   const { path, everyMs, at } = record
   const plan = { name, path, paths, everyMs, at }
   const what = `${paths.map(safe).join(isCommand ? ' ' : ', ')} ${scheduleText(plan)}`
   out.result({ ...plan, hidden }, () => `scheduled ${safe(name)}: ${what}`)
-  if (earlier !== undefined) reportChangedPaths(out, earlier, record)
+  if (warning !== undefined) out.warn(warning)
   if (kept.length > 0) out.info(`It keeps from the earlier schedule: ${kept.join(' ')}`)
   if (earlier?.at !== undefined && at === undefined) out.info('It no longer has a time of day (--at).')
   if (settingsText(settings) !== '') out.info(`It uses: ${settingsText(settings)}`)
@@ -74,27 +75,7 @@ async function checkHasNode(home: string): Promise<void> {
   })
 }
 
-/** The paths replace the earlier ones, although the user may have meant to add a folder. */
-function reportChangedPaths(out: Session['out'], earlier: Schedule, changed: Schedule): void {
-  const [before, after] = [pathsOf(earlier), pathsOf(changed)]
-  if (savesCommand(earlier)) {
-    if (JSON.stringify(before) !== JSON.stringify(after))
-      out.warn(`${safe(changed.name)} no longer saves the output of its earlier command`)
-    return
-  }
-  const isInside = (path: string): boolean => after.some((one) => pathBelow(one, path) !== undefined)
-  const dropped = before.filter((path) => savesCommand(changed) || !isInside(path))
-  if (dropped.length === 0) return
-  out.warn(
-    `${safe(changed.name)} no longer backs up ${safe(dropped.join(', '))}.\n` +
-      '  If that is a mistake, repeat the command with all paths.'
-  )
-}
-
 export async function unschedule({ home, out }: Session, name: string): Promise<void> {
-  if (!(await removeRecord(home, 'schedule', name))) {
-    throw new CairnError('NOT_FOUND', `${name} is not scheduled on this node`, { hint: 'cairn backup ls' })
-  }
-  await removeRecord(home, 'runs', name)
+  await removeSchedule(home, name)
   out.result({ name, scheduled: false }, () => `unscheduled ${safe(name)}; its states are kept`)
 }

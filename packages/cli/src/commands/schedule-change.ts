@@ -1,8 +1,6 @@
 /** The merge of `cairn backup schedule` with the earlier schedule of its name. What it omits stays. */
-import { readRecord, type Schedule } from '@cairn/backup'
+import type { Schedule } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
-import { keptArgs } from '../machine/schedules.ts'
-import type { Session } from '../session/session.ts'
 import { keyOf } from '../session/settings.ts'
 import type { BackupFlags, flagsOf } from './backup-run.ts'
 
@@ -27,13 +25,6 @@ export function collectUnset(text: string, earlier: readonly string[] = []): str
   throw new CairnError('BAD_REQUEST', `--unset cannot drop '${text}'`, {
     hint: `it drops ${UNSETTABLE.join(', ')}; give any other option a new value, or use its --no- form`
   })
-}
-
-/** The schedule of this name, without the settings that its backup remembers by now. */
-export async function earlierSchedule({ home, out }: Session, name: string): Promise<Schedule | undefined> {
-  const onDamaged = (message: string): void => out.warn(message)
-  const earlier = await readRecord(home, 'schedule', name, onDamaged)
-  return earlier && { ...earlier, args: keptArgs(earlier, await readRecord(home, 'runs', name, onDamaged)) }
 }
 
 /** @throws CairnError BAD_REQUEST */

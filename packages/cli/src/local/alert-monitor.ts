@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
-import { overdue, scheduleProblems } from '@cairn/backup'
+import { scheduleProblems } from '@cairn/backup'
 import { openName } from '@cairn/blocks'
 import { diskSpace, replaceFile } from '@cairn/blocks/node'
 import { fromRefName, hasOneOwner, incompleteBackups } from '@cairn/core'
@@ -65,10 +65,7 @@ export async function watchNode(node: WatchedNode, options: WatchOptions) {
     try {
       const atMs = Date.now()
       const { available } = await diskSpace(home)
-      // An unreadable folder of schedules stops backups, and must not stop the other alerts.
-      const schedules = await scheduleProblems(home, Date.now()).catch(({ message }: Error) => [
-        overdue('schedule', message)
-      ])
+      const schedules = await scheduleProblems(home, Date.now())
       incomplete = await listIncomplete(node, home).catch(({ message }: Error) => {
         out.warn(`could not check for incomplete backups: ${message}`)
         return incomplete

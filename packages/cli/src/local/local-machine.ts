@@ -1,9 +1,9 @@
 /** This machine's files, as the node's HTTP API offers them. Their code loads with the first call. */
+import type { Scheduler } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { LocalMachine } from '@cairn/gateway/local'
 import type { Machine } from '../machine/calls.ts'
 import type { Restart } from '../machine/corrections.ts'
-import type { RunControl } from '../machine/run-control.ts'
 import { describeFailure } from '../output/failure.ts'
 import type { Output } from '../output/output.ts'
 import { openLocalKeys } from '../session/local-sign-in.ts'
@@ -11,7 +11,7 @@ import { runCommand } from './backup-child.ts'
 
 interface Options {
   home: string
-  runs: RunControl
+  scheduler: Scheduler
   out: Pick<Output, 'info' | 'warn'>
   /** The URL of the API, once it listens. */
   url(): string
@@ -19,13 +19,13 @@ interface Options {
 }
 
 export async function openLocalMachine(options: Options): Promise<LocalMachine & { close(): Promise<void> }> {
-  const { home, runs, out } = options
+  const { home, scheduler, out } = options
   const closing = new AbortController()
   let machine: Promise<Machine> | undefined
   const open = async (url: string): Promise<Machine> =>
     (await import('../machine/calls.ts')).openMachine({
       home,
-      runs,
+      scheduler,
       url,
       restart: options.restart,
       warn: out.warn,

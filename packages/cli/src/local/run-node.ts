@@ -20,7 +20,7 @@ import type { Settings } from '../session/settings.ts'
 import type { Receivers } from './alert-delivery.ts'
 import { isDetached } from './background.ts'
 import { BACKUP_STOP_MS } from './backup-child.ts'
-import { runScheduler } from './backup-scheduler.ts'
+import { backupJobs } from './backup-jobs.ts'
 import { connectionSummary } from './connection-summary.ts'
 import { recordMount, refuseUnmounted } from './mount-check.ts'
 import { publicSummary } from './public-summary.ts'
@@ -151,11 +151,9 @@ async function runUntilStopped(plan: NodePlan, { out, signal }: RunOptions): Pro
       const watching = receivers && { home, receivers, out: log, signal: finished.signal }
       const watched =
         watching && import('./alert-monitor.ts').then(({ watchNode }) => watchNode(node, watching))
-      const scheduler = runScheduler({
-        home,
-        url: api.localUrl,
+      const scheduler = servers.scheduler.run({
+        jobs: backupJobs({ home, url: api.localUrl, out: log }),
         clock: node.clock,
-        control: servers.runs,
         out: log,
         signal: finished.signal
       })

@@ -2,12 +2,11 @@
 
 import { isIP } from 'node:net'
 import { inspect } from 'node:util'
-import { needSecret } from '@cairn/backup'
+import { createScheduler, needSecret, type Scheduler } from '@cairn/backup'
 import { CairnError, isPersonal, omitUndefined } from '@cairn/core'
 import type { Listening, ListenOptions, Serving, ServingFiles } from '@cairn/gateway'
 import type { CairnNode } from '@cairn/node'
 import type { Restart } from '../machine/corrections.ts'
-import { createRunControl, type RunControl } from '../machine/run-control.ts'
 import { safeProse } from '../output/format.ts'
 import type { Output } from '../output/output.ts'
 import type { S3Variables } from '../session/s3-variables.ts'
@@ -35,8 +34,8 @@ export interface ServersPlan extends ServingPlan {
 
 export interface Servers {
   api: Serving
-  /** Connects the web UI to the scheduler. */
-  runs: RunControl
+  /** The web UI directs it. The caller runs it. */
+  scheduler: Scheduler
   files?: ServingFiles | undefined
   links?: Listening | undefined
   s3?: RunningS3 | undefined
@@ -70,8 +69,8 @@ export async function runServers(
     const common = { ...secure, hosts: [...own, ...names], origins, onBug }
     // A host name on a loopback address means a proxy, whose clients are not local.
     const { freeReads = common.hosts.length > 0 ? false : undefined } = plan
-    const runs = createRunControl()
-    const schedules = () => scheduleStatuses(home, runs)
+    const scheduler = createScheduler(home)
+    const schedules = () => scheduleStatuses(home, scheduler)
     const { encrypt = isPersonal(node.network), s3Variables } = plan
     const provisioning =
       s3Variables &&
@@ -80,7 +79,9 @@ export async function runServers(
         warn: out.warn
       })
     const ready = provisioning?.ready
-    const local = track(await openLocalMachine({ home, runs, out, restart, url: (): string => api.localUrl }))
+    const local = track(
+      await openLocalMachine({ home, scheduler, out, restart, url: (): string => api.localUrl })
+    )
     const options = {
       ...common,
       onStop,
@@ -101,7 +102,7 @@ export async function runServers(
     const links =
       plan.links &&
       track(await (await import('@cairn/gateway')).serveLinks(node, { ...common, ...plan.links }))
-    if (plan.s3 !== true) return { api, runs, files, links, tls, close }
+    if (plan.s3 !== true) return { api, scheduler, files, links, tls, close }
     const { s3Domain = [], s3Port, accessLog } = plan
     const createKey = async () =>
       encrypt ? await needSecret({ createSecret: () => createSecret(home), reporter: out }) : undefined
@@ -125,7 +126,7 @@ export async function runServers(
     const staleReads = plan.s3StaleReads === true
     const s3 = await runS3(node, { ...secure, ...details, encrypt, domains, staleReads }, provisioning)
     track({ close: () => s3.close().then(log?.flush) })
-    return { api, runs, files, links, s3, tls, close }
+    return { api, scheduler, files, links, s3, tls, close }
   } catch (error) {
     await close()
     throw error

@@ -1,16 +1,15 @@
 /** The state of a node's backup schedules, for its metrics and the web UI. */
 
-import { scheduleReports } from '@cairn/backup'
+import { type Scheduler, scheduleReports } from '@cairn/backup'
 import { hideName } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { ScheduleStatus } from '@cairn/gateway'
-import type { RunControl } from '../machine/run-control.ts'
 import { readSecret } from '../session/secret.ts'
 
 /** Undefined if a file is damaged or unreadable. The scheduler logs which. */
 export async function scheduleStatuses(
   home: string,
-  control?: Pick<RunControl, 'active'>
+  scheduler?: Scheduler
 ): Promise<ScheduleStatus[] | undefined> {
   try {
     const { reports, damaged } = await scheduleReports(home, Date.now())
@@ -27,7 +26,7 @@ export async function scheduleStatuses(
           successMs: last?.successMs,
           failures: last?.failures ?? 0,
           isPaused: schedule.isPaused === true,
-          ...(control && { isRunning: control.active(schedule.name) !== undefined }),
+          ...(scheduler && { isRunning: scheduler.isRunning(schedule.name) }),
           isOverdue,
           hasFailedTestRestore: last?.sampleError !== undefined,
           problems: problems.map(({ message }) => message)

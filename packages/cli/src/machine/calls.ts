@@ -1,18 +1,26 @@
 /** The calls that a browser with local authority makes to this machine. */
-import { type Context, listStored, redate, removeDamagedRecords, restoreRemovedStates } from '@cairn/backup'
+import {
+  type Context,
+  checkedEstimate,
+  defaultDestination,
+  exclusionsOf,
+  listStored,
+  redate,
+  restoreRemovedStates,
+  type Scheduler
+} from '@cairn/backup'
 import { phraseOf } from '@cairn/client'
 import type { LocalCallTable } from '@cairn/gateway/local'
 import { openHost } from '../session/host.ts'
+import { parseName } from '../session/parse.ts'
 import { isPhraseUnseen, ownSecret, recordPhraseSeen } from '../session/secret.ts'
 import { correctionCalls, type Restart } from './corrections.ts'
-import { defaultDestination } from './destination.ts'
-import { listFolders } from './folders.ts'
+import { absolutePath, absolutePaths, listFolders } from './folders.ts'
 import { openRestores, type Restoring } from './restores.ts'
-import { listSchedules, pause, runNow, type Scheduling, saveSchedule, unschedule } from './schedules.ts'
-import { checkNotEmpty, estimate, exclusionsOf } from './selection.ts'
-import { browse, listRemoved, search, versionsOf } from './states.ts'
+import { browse, listRemoved, parseSource, search, versionsOf } from './states.ts'
 
-export interface MachineOptions extends Scheduling, Restoring {
+export interface MachineOptions extends Restoring {
+  scheduler: Scheduler
   /** That of the node's HTTP API. */
   url: string
   restart?: Restart | undefined
@@ -28,36 +36,36 @@ export interface Machine {
 const SILENT: Context['reporter'] = { info() {}, warn() {}, emit() {}, showsProgress: false }
 
 export async function openMachine(options: MachineOptions): Promise<Machine> {
-  const { home, url, runs } = options
+  const { home, url, scheduler } = options
   const restores = await openRestores(options)
   const contextOf = async (signal: AbortSignal): Promise<Context> => ({
     ...(await openHost({ home, node: [url] })),
     signal,
     reporter: SILENT
   })
-  const measure: LocalCallTable['measure'] = async (plan, signal) => estimate(await contextOf(signal), plan)
   const calls: LocalCallTable = {
     ...correctionCalls({ home, contextOf, restart: options.restart }),
     folders: ({ path }, signal) => listFolders(path, signal),
-    async measure(plan, signal) {
-      await checkNotEmpty(home, plan)
-      return await measure(plan, signal)
-    },
+    measure: async (plan, signal) =>
+      checkedEstimate(await contextOf(signal), { ...plan, paths: absolutePaths(plan.paths) }),
     exclusions: async ({ name, paths }, signal) => ({
-      exclude: await exclusionsOf(await contextOf(signal), name, paths)
+      exclude: await exclusionsOf(await contextOf(signal), name, paths.map(absolutePath))
     }),
     async phrase() {
       const { secret } = await ownSecret(home)
       return (await isPhraseUnseen(home)) ? { phrase: phraseOf(secret) } : {}
     },
     'confirm-phrase': () => recordPhraseSeen(home),
-    activity: async () => ({ ...(await listSchedules(options, measure)), restores: restores.list() }),
-    schedule: (plan) => saveSchedule(options, plan),
-    unschedule: ({ name }) => unschedule(options, name),
-    run: ({ name, option }) => runNow(options, name, option),
-    pause: ({ name }) => pause(options, name),
-    cancel: ({ name }) => runs.stop(name, 'cancelled'),
-    'remove-damaged': () => removeDamagedRecords(home),
+    activity: async () => ({ ...(await scheduler.list(contextOf)), restores: restores.list() }),
+    async schedule(plan) {
+      const name = plan.isNew ? parseName(plan.name.trim().normalize('NFC')) : plan.name
+      await scheduler.save({ ...plan, name, paths: absolutePaths(plan.paths) })
+    },
+    unschedule: ({ name }) => scheduler.unschedule(name),
+    run: ({ name, option }) => scheduler.runNow(name, option),
+    pause: ({ name }) => scheduler.pause(name),
+    cancel: ({ name }) => scheduler.cancel(name),
+    'remove-damaged': () => scheduler.removeDamaged(),
     // The page has asked the user.
     redate: async ({ name }, signal) =>
       redate(await contextOf(signal), name, { async confirm() {}, onRedated() {} }),
@@ -71,7 +79,7 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
     versions: async ({ name, path }, signal) => ({
       versions: await versionsOf(await contextOf(signal), name, path)
     }),
-    destination: async (source, signal) => defaultDestination(await contextOf(signal), source),
+    destination: async (source, signal) => defaultDestination(await contextOf(signal), parseSource(source)),
     restore: async (request, signal) => restores.start(await contextOf(signal), request),
     'stop-restore': ({ id }) => restores.stop(id),
     'dismiss-restore': ({ id }) => restores.dismiss(id)

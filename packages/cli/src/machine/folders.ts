@@ -15,15 +15,12 @@ export function absolutePath(typed: string): string {
   throw new CairnError('BAD_REQUEST', `${typed} is not a full path, such as ${join(homedir(), 'Documents')}`)
 }
 
-/** False also for a path that cannot be examined. */
-export async function isFolder(path: string): Promise<boolean> {
-  const [result] = await Promise.allSettled([stat(path)])
-  return result.status === 'fulfilled' && result.value.isDirectory()
-}
+export const absolutePaths = (typed: readonly string[]): string[] => [...new Set(typed.map(absolutePath))]
 
 /** The real path of the folder to which a symlink leads. Undefined if it leads to none. */
-export async function linkedFolder(link: string): Promise<string | undefined> {
-  return (await isFolder(link)) ? await realpath(link) : undefined
+async function linkedFolder(link: string): Promise<string | undefined> {
+  const [result] = await Promise.allSettled([stat(link)])
+  return result.status === 'fulfilled' && result.value.isDirectory() ? await realpath(link) : undefined
 }
 
 /** Hidden folders come last. */

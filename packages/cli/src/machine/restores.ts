@@ -1,13 +1,22 @@
 /** A browser's restores. Each is `cairn restore --wait` in a child process, and outlasts the page. */
+
 import { randomUUID } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { type Context, type MachinesToSwitchOn, machinesText, pathBelow } from '@cairn/backup'
+import {
+  type Context,
+  formerPlan,
+  type MachinesToSwitchOn,
+  machinesText,
+  type Part,
+  pathBelow,
+  planRestore
+} from '@cairn/backup'
 import { syncPaths } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import type { LocalCalls, Progress, Restore } from '@cairn/gateway/local'
 import { EXIT } from '../output/failure.ts'
-import { checkOutsideHome, conflictsOf, formerPlan, type Part, partsOf, targetOf } from './destination.ts'
+import { absolutePath } from './folders.ts'
 import { readRestores, writeRestores } from './restore-list.ts'
 import { parseSource } from './states.ts'
 
@@ -85,16 +94,15 @@ export async function openRestores(options: Restoring): Promise<Restores> {
   return {
     list: () => restores,
     async start(context, request) {
-      const { name, atMs, what } = parseSource(request)
-      const target = targetOf(request)
-      const parts = await partsOf(context, request, target)
-      for (const part of parts) await checkOutsideHome(context, part)
+      const source = parseSource(request)
+      const { name, atMs, what } = source
+      const destination = { ...request, folder: absolutePath(request.folder) }
+      const { target, parts, conflicts } = await planRestore(context, source, destination)
       const earlier = restores.find((one) => one.target === target && parseSource(one).what === what)
-      const conflicts = request.replace ? undefined : await conflictsOf(context, request, request)
       // A stopped restore has left more files than can be compared in time. It overwrites none unasked.
       const isOnlyCutShort = conflicts?.paths.length === 0 && earlier?.status.type === 'stopped'
       if (conflicts !== undefined && !isOnlyCutShort) return { conflicts }
-      const former = request.path.length === 0 ? await formerPlan(context, request, target) : undefined
+      const former = request.path.length === 0 ? await formerPlan(context, source, target) : undefined
       context.signal.throwIfAborted()
       for (const part of parts) await makeFolders(dirname(part.target))
       const status = { type: 'running' } as const

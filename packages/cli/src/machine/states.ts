@@ -13,10 +13,10 @@ export async function listRemoved({ client, signal }: Context): Promise<{ name: 
 }
 
 /** Only a state can be a source, and so neither a link nor an option. @throws CairnError BAD_REQUEST */
-export function parseSource({ state, path }: Source): { name: string; atMs: number; what: string } {
+export function parseSource({ state, path }: Source): Source & { name: string; atMs: number; what: string } {
   const title = parseStateTitle(state)
   if (title !== undefined && !/^\s*https?:/i.test(state))
-    return { ...title, what: [state, ...path].join('/') }
+    return { ...title, state, path, what: [state, ...path].join('/') }
   throw new CairnError('BAD_REQUEST', `${state} is not a state of a backup`)
 }
 

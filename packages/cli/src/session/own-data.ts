@@ -1,5 +1,5 @@
 /** The correction of a wrong recovery phrase. It is possible while nothing depends on the present key. */
-import { readRecords } from '@cairn/backup'
+import { hasSchedules } from '@cairn/backup'
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { isPersonal, KEYS_BUCKET } from '@cairn/core'
@@ -19,9 +19,5 @@ export async function hasOwnData(client: Client, signal: AbortSignal): Promise<b
  */
 export async function isKeyUnused(home: string, client: Client, signal: AbortSignal): Promise<boolean> {
   if (!isPersonal((await client.node()).network)) return false
-  let isDamaged = false
-  const schedules = await readRecords(home, 'schedule', () => {
-    isDamaged = true
-  })
-  return schedules.size === 0 && !isDamaged && !(await hasOwnData(client, signal))
+  return !(await hasSchedules(home)) && !(await hasOwnData(client, signal))
 }

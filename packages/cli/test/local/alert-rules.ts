@@ -3,7 +3,6 @@ import { chmod, readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { overdue } from '@cairn/backup'
 import type { PeerId } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -206,7 +205,8 @@ notices('an overdue backup is reported once with its error, and again when it ha
   const troubles: ActiveAlerts = {}
   const reported = (what: NodeSnapshot, atMs: number) =>
     noticesDue(troubles, what, atMs).map(({ text }) => text)
-  const late = { ...seen(), schedules: [overdue('photos', 'no files')] }
+  const message = 'the backup photos is overdue: no files'
+  const late = { ...seen(), schedules: [{ problem: 'overdue', name: 'photos', message } as const] }
   assert.equal(reported(late, 0), [])
   assert.equal(reported(late, 11 * MINUTE), ['the backup photos is overdue: no files'])
   assert.equal(reported(late, HOUR), [])

@@ -3,51 +3,56 @@
 import { lstat, realpath } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
-import {
-  type Context,
-  commonParent,
-  find,
-  knownOriginOf,
-  pathBelow,
-  pathsOf,
-  readRecord,
-  recordOf,
-  restoreChanges,
-  withMovedFolders
-} from '@cairn/backup'
 import { ifExists } from '@cairn/blocks/node'
 import { CairnError, isUnreadable } from '@cairn/core'
-import type { BackupPlan, Conflicts, Destination, Source } from '@cairn/gateway/local'
-import { absolutePath, isFolder } from './folders.ts'
-import { selectionOf } from './selection.ts'
-import { parseSource } from './states.ts'
+import type { Context } from '../api/context.ts'
+import { withMovedFolders } from '../files/folder-exclusions.ts'
+import { commonParent, isDirectoryAt, pathBelow } from '../files/sources.ts'
+import { pathsOf, readRecord } from '../policy/schedules.ts'
+import { find } from '../states/dag.ts'
+import { knownOriginOf } from '../states/descriptions.ts'
+import { nextSelection } from '../states/next-run.ts'
+import { recordOf } from '../states/record.ts'
+import { restoreChanges } from './dry-run.ts'
 
 /** The most conflicts that a question names. */
 const CONFLICTS_MAX = 5
 /** How long a user waits for the comparison, ms. It reads every file, which can take hours. */
 const COMPARE_MS = 10_000
 
+/** A file or folder in one state of a backup. */
+interface Source {
+  name: string
+  /** The state's title. */
+  state: string
+  path: string[]
+}
+
+/** An absolute folder, and the name of the restored entry in it. Without one, the folder is the target. */
+interface Destination {
+  folder: string
+  leaf?: string | undefined
+}
+
 /** The path may be that of another system. */
 const lastName = (path: string): string | undefined =>
   path.split(/[/\\]/).findLast((name) => !/^\.{0,2}$/.test(name))
 
-export const targetOf = ({ folder, leaf = '' }: Destination): string => join(absolutePath(folder), leaf)
-
 /** The folders that this very state was made from. Another state of its backup may have others. */
 async function pathsOfState(context: Context, source: Source): Promise<string[]> {
   const state = await find(source.state, await context.client(), context.signal)
-  return (await knownOriginOf(context, parseSource(source).name, state))?.paths ?? []
+  return (await knownOriginOf(context, source.name, state))?.paths ?? []
 }
 
 export async function defaultDestination(context: Context, source: Source): Promise<Destination> {
-  const { name } = parseSource(source)
+  const { name } = source
   const sources = await pathsOfState(context, source)
   // Several folders go side by side into the destination, as they lay in their common parent.
   const leaf = source.path.at(-1) ?? (sources.length > 1 ? undefined : lastName(sources[0] ?? name))
   if (sources.length === 0) return { folder: homedir(), leaf }
   const original = join(commonParent(sources), ...source.path)
   const folder = leaf === undefined ? original : dirname(original)
-  return { folder: (await isFolder(folder)) ? folder : homedir(), leaf }
+  return { folder: (await isDirectoryAt(folder)) ? folder : homedir(), leaf }
 }
 
 /**
@@ -55,7 +60,7 @@ export async function defaultDestination(context: Context, source: Source): Prom
  * a machine that runs the backup itself, where the restored folders are only a copy.
  */
 export async function formerPlan(context: Context, source: Source, target: string) {
-  const { name } = parseSource(source)
+  const { name } = source
   if ((await readRecord(context.home, 'schedule', name, context.reporter.warn)) !== undefined)
     return undefined
   const [{ interval }, sources] = [await recordOf(context, name), await pathsOfState(context, source)]
@@ -65,10 +70,31 @@ export async function formerPlan(context: Context, source: Source, target: strin
     const names = pathBelow(top, path)
     return names === undefined ? path : join(target, ...names)
   }
-  const { settings, paths: latest } = await selectionOf(context, name)
+  const { settings, paths: latest } = await nextSelection(context, name)
   const moves = new Map(latest.map((path) => [path, restored(path)]))
   const exclude = settings.exclude && withMovedFolders(settings.exclude, latest, [...moves.values()], moves)
-  return { name, paths: sources.map(restored), exclude, ...interval } satisfies BackupPlan
+  return { name, paths: sources.map(restored), exclude, ...interval }
+}
+
+/**
+ * The parts of a restore, and the files that it would overwrite unless it is meant to.
+ * @throws CairnError BAD_REQUEST
+ */
+export async function planRestore(
+  context: Context,
+  source: Source,
+  { replace = false, ...destination }: Destination & { replace?: boolean | undefined },
+  compareMs = COMPARE_MS
+) {
+  const target = join(destination.folder, destination.leaf ?? '')
+  const parts = await partsOf(context, source, target)
+  for (const part of parts) await checkOutsideHome(context, part)
+  const mayConflict = !replace && (await ifExists(lstat(target))) !== undefined
+  const conflicts = mayConflict ? await conflictsOf(context, parts, compareMs) : undefined
+  if (conflicts === undefined) return { target, parts }
+  const leaf = destination.leaf ?? lastName(source.name) ?? 'backup'
+  const freeLeaf = await unusedName(destination.folder, leaf, await isDirectoryAt(target))
+  return { target, parts, conflicts: { ...conflicts, freeLeaf } }
 }
 
 /** What one `cairn restore` writes: the state with a path, and the place for it. */
@@ -81,8 +107,9 @@ export interface Part {
  * A run follows a folder of its backup that is a symlink, but a restore follows only its target. So where
  * such a link is in a folder's place, each folder is restored on its own.
  */
-export async function partsOf(context: Context, source: Source, target: string): Promise<Part[]> {
-  const { name, what } = parseSource(source)
+async function partsOf(context: Context, source: Source, target: string): Promise<Part[]> {
+  const { name } = source
+  const what = [source.state, ...source.path].join('/')
   const sources = await pathsOfState(context, source)
   const top = join(commonParent(sources), ...source.path)
   const realTop = await realTarget(target)
@@ -91,7 +118,7 @@ export async function partsOf(context: Context, source: Source, target: string):
   for (const names of sources.map((path) => pathBelow(top, path) ?? []).filter(({ length }) => length > 0)) {
     const path = join(target, ...names)
     parts.push({ what: [what, ...names].join('/'), target: path })
-    if ((await isFolder(path)) && (await realpath(path)) !== join(realTop, ...names)) linked.push(path)
+    if ((await isDirectoryAt(path)) && (await realpath(path)) !== join(realTop, ...names)) linked.push(path)
   }
   if (linked.length === 0) return [{ what, target }]
   // Another person's unencrypted backup could name a link that its earlier state has put there.
@@ -114,7 +141,7 @@ async function realTarget(path: string): Promise<string> {
  * The data directory has the keys, and the schedules with their commands. No state may write them.
  * @throws CairnError BAD_REQUEST
  */
-export async function checkOutsideHome(context: Context, { what, target: path }: Part): Promise<void> {
+async function checkOutsideHome(context: Context, { what, target: path }: Part): Promise<void> {
   const [home, target] = [await realpath(context.home), await realTarget(path)]
   const toHome = pathBelow(target, home)
   const hasHome = async (names: string[]): Promise<boolean> =>
@@ -133,16 +160,7 @@ export async function checkOutsideHome(context: Context, { what, target: path }:
 }
 
 /** Undefined if no file differs. Without paths, the comparison was cut short, and some files may differ. */
-export async function conflictsOf(
-  context: Context,
-  source: Source,
-  destination: Destination,
-  limitMs = COMPARE_MS
-): Promise<Conflicts | undefined> {
-  const { name } = parseSource(source)
-  const target = targetOf(destination)
-  if ((await ifExists(lstat(target))) === undefined) return undefined
-  const parts = await partsOf(context, source, target)
+async function conflictsOf(context: Context, parts: readonly Part[], limitMs: number) {
   const paths: string[] = []
   const timeout = AbortSignal.timeout(limitMs)
   const limited = { ...context, signal: AbortSignal.any([context.signal, timeout]) }
@@ -157,10 +175,7 @@ export async function conflictsOf(
     if (!timeout.aborted && !isUnreadable(error)) throw error
     hasMore = true
   }
-  if (paths.length === 0 && !hasMore) return undefined
-  const leaf = destination.leaf ?? lastName(name) ?? 'backup'
-  const freeLeaf = await unusedName(absolutePath(destination.folder), leaf, await isFolder(target))
-  return { paths, hasMore, freeLeaf }
+  return paths.length === 0 && !hasMore ? undefined : { paths, hasMore }
 }
 
 async function* differingFiles(context: Context, parts: readonly Part[]): AsyncGenerator<string, void> {

@@ -1,14 +1,17 @@
 // limit: 120 s
+// beside others
 /** One bad schedule does not stop the others. */
+
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
-import { readRecord, scheduleProblems, writeRecord } from '@cairn/backup'
+import { createScheduler, scheduleProblems } from '@cairn/backup'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { runScheduler } from '../../src/local/backup-scheduler.ts'
-import { inTempFolder } from '../support/run.ts'
+import { readRecord, writeRecord } from '../../packages/backup/test/support/internals.ts'
+import { backupJobs } from '../../packages/cli/test/support/internals.ts'
+import { inTempFolder } from '../../packages/cli/test/support/run.ts'
 
 test('damaged files are reported, and a backup runs beside them and beside one that hangs', () =>
   inTempFolder(async (home) => {
@@ -30,7 +33,9 @@ test('damaged files are reported, and a backup runs beside them and beside one t
       warnings.push(text)
       if (text.startsWith('next:')) over.abort()
     }
-    const running = runScheduler({ home, url, out: { info() {}, warn }, signal: over.signal, exclusiveMs: 0 })
+    const out = { info() {}, warn }
+    const jobs = backupJobs({ home, url, out })
+    const running = createScheduler(home).run({ jobs, out, signal: over.signal, exclusiveMs: 0 })
     await once(silent, 'connection')
     // Without --name it fails before it needs the node.
     await writeRecord(home, 'schedule', { ...schedule, name: 'next', args: [] })

@@ -1,5 +1,8 @@
 /** The runs of a node's scheduler as a browser sees and directs them. This state is only in memory. */
-import type { Progress, RunOption } from '@cairn/gateway/local'
+import type { Progress } from './jobs.ts'
+
+/** An option of `cairn backup` for one run. */
+export type RunOption = 'allow-shrink' | 'no-cache'
 
 /** `cancelled` counts as an attempt, so the next run is at its usual time. `suspended` leaves the run due. */
 export type StopReason = 'cancelled' | 'suspended'

@@ -1,8 +1,9 @@
 /**
- * Backup scheduler of a running node. It polls the schedules, so it catches up after a reboot or sleep, and
- * runs one backup at a time in a child process, so that a large tree does not use the node's memory.
- * A schedule that is damaged, fails or hangs does not stop the others.
+ * The scheduler's loop. It polls the schedules, so it catches up after a reboot or sleep, and runs one
+ * backup at a time. A schedule that is damaged, fails or hangs does not stop the others.
  */
+
+import { createLru, safe, safeProse } from '@cairn/core'
 import {
   isDue,
   type OnDamaged,
@@ -11,13 +12,9 @@ import {
   readRecords,
   type Schedule,
   writeRecord
-} from '@cairn/backup'
-import { createLru } from '@cairn/core'
-import type { NodeClock } from '@cairn/node'
-import { createRunControl, type RunControl } from '../machine/run-control.ts'
-import { EXIT } from '../output/failure.ts'
-import { safe, safeProse } from '../output/format.ts'
-import { type BackupRunner, runCommand } from './backup-child.ts'
+} from '../policy/schedules.ts'
+import type { Progress, Runner } from './jobs.ts'
+import type { RunControl } from './run-control.ts'
 import { confirmState, runBackup } from './scheduled-run.ts'
 
 /** The interval between reads of the schedules, ms. */
@@ -33,16 +30,15 @@ const REPORTED_MAX = 100
 /** The longest interval between two counts of a state that has not left this machine, ms. */
 const CONFIRM_MS_MAX = 10 * 60_000
 
-export interface SchedulerOptions extends BackupRunner {
+export interface LoopOptions extends Runner {
   /** A due backup waits while this clock is implausible. */
-  clock?: Pick<NodeClock, 'problem'>
+  clock?: { problem(): Promise<unknown> }
   exclusiveMs?: number
   /** The web UI's requests, and its view of the runs. */
-  control?: RunControl
+  control: RunControl
 }
 
-interface Scheduler extends SchedulerOptions {
-  control: RunControl
+interface Loop extends LoopOptions {
   /** The backups in progress, by name. None rejects. */
   running: Map<string, Promise<unknown>>
   /** The monotonic times before which backups whose outcome could not be recorded are not repeated. */
@@ -52,17 +48,15 @@ interface Scheduler extends SchedulerOptions {
   onDamaged: OnDamaged
 }
 
-/** Runs until the signal, which also stops a backup in progress. Never rejects. */
-export async function runScheduler(options: SchedulerOptions): Promise<void> {
-  const { out, signal, control = createRunControl() } = options
+export async function runLoop(options: LoopOptions): Promise<void> {
+  const { out, signal, control } = options
   const reported = createLru<string, true>({ max: REPORTED_MAX })
   const onDamaged: OnDamaged = (message, file) => {
     if (!reported.get(file)) out.warn(message)
     reported.set(file, true)
   }
-  const scheduler: Scheduler = {
+  const scheduler: Loop = {
     ...options,
-    control,
     running: new Map(),
     retryAtMs: new Map(),
     confirmAtMs: new Map(),
@@ -100,7 +94,7 @@ async function pause(ms: number, signals: readonly AbortSignal[]): Promise<void>
 }
 
 /** A run that the user requests does not wait for another. */
-async function runDue(scheduler: Scheduler): Promise<void> {
+async function runDue(scheduler: Loop): Promise<void> {
   const { home, signal, control, running, retryAtMs, onDamaged, exclusiveMs = EXCLUSIVE_MS } = scheduler
   const requested = control.nextRequest()
   for (const name of (await readRecords(home, 'schedule', onDamaged)).keys()) {
@@ -122,12 +116,12 @@ async function runDue(scheduler: Scheduler): Promise<void> {
 }
 
 /** Never rejects. */
-async function runOne(scheduler: Scheduler, schedule: Schedule, before: Runs | undefined): Promise<void> {
+async function runOne(scheduler: Loop, schedule: Schedule, before: Runs | undefined): Promise<void> {
   const { home, out, control, running, retryAtMs, onDamaged } = scheduler
   const { name } = schedule
   const run = control.begin(name)
   const signal = AbortSignal.any([scheduler.signal, run.signal])
-  const onLine: BackupRunner['onLine'] = ({ progress = run.progress }) => {
+  const onProgress = (progress: Progress): void => {
     run.progress = progress
   }
   const onStopped = async (): Promise<void> => {
@@ -141,7 +135,7 @@ async function runOne(scheduler: Scheduler, schedule: Schedule, before: Runs | u
   }
   const args = run.option === undefined ? schedule.args : [...schedule.args, `--${run.option}`]
   try {
-    await runBackup({ ...scheduler, signal, onLine }, { ...schedule, args }, before).catch(
+    await runBackup({ ...scheduler, signal, onProgress }, { ...schedule, args }, before).catch(
       (error: unknown) => {
         if (!signal.aborted) throw error
         return onStopped()
@@ -157,7 +151,7 @@ async function runOne(scheduler: Scheduler, schedule: Schedule, before: Runs | u
 }
 
 /** The wait grows with the age of the state, because each count reads its folders. */
-async function confirmStates(scheduler: Scheduler): Promise<void> {
+async function confirmStates(scheduler: Loop): Promise<void> {
   const { home, running, confirmAtMs, onDamaged } = scheduler
   for (const runs of (await readRecords(home, 'runs', onDamaged)).values()) {
     const { name, unconfirmedMs } = runs
@@ -171,14 +165,13 @@ async function confirmStates(scheduler: Scheduler): Promise<void> {
 }
 
 /** Returns true if there was a pending state. */
-async function publishPending(options: Scheduler): Promise<boolean> {
+async function publishPending(options: Loop): Promise<boolean> {
   const pending = await readRecords(options.home, 'pending', options.onDamaged)
-  for (const { name, key } of pending.values()) {
-    if (options.running.has(name)) continue
-    const signer = key === undefined ? [] : [`--key=${key}`]
-    const { exit, error } = await runCommand(options, name, [...signer, 'backup', 'publish', '--', name])
-    if (exit === EXIT.ok || exit === EXIT.noQuorum) continue
-    options.out.warn(`cannot update the name ${safe(name)}: ${safeProse(error ?? `exit code ${exit}`)}`)
+  for (const state of pending.values()) {
+    if (options.running.has(state.name)) continue
+    const error = await options.jobs.publish(state, options.signal)
+    if (error !== undefined)
+      options.out.warn(`cannot update the name ${safe(state.name)}: ${safeProse(error)}`)
   }
   return pending.size > 0
 }

@@ -1,18 +1,19 @@
 // limit: 120 s
+// beside others
 /** One scheduled run against a real node: its commands, its ping, and how `status` reports it. */
+
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
-import { readRecord } from '@cairn/backup'
+import { until } from '@cairn/cli'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { until } from '../../src/local/processes.ts'
-import { confirmState, runBackup } from '../../src/local/scheduled-run.ts'
-import { writeRunning } from '../../src/session/home.ts'
-import { inScope } from '../support/scope.ts'
+import { confirmState, readRecord, runBackup } from '../../packages/backup/test/support/internals.ts'
+import { backupJobs, writeRunning } from '../../packages/cli/test/support/internals.ts'
+import { inScope } from '../../packages/cli/test/support/scope.ts'
 
 test('commands run around a backup, only a success pings, and a failure heads the status', () =>
   inScope(async ({ cairn, folder, url }) => {
@@ -29,7 +30,8 @@ test('commands run around a backup, only a success pings, and a failure heads th
     ]
     // The child process sends the token only to the node of its data directory.
     await writeRunning(home, { pid: process.pid, url, addresses: [] })
-    const runner = { home, url, out: { info() {}, warn() {} }, signal: new AbortController().signal }
+    const out = { info() {}, warn() {} }
+    const runner = { home, jobs: backupJobs({ home, url, out }), out, signal: new AbortController().signal }
     const runWith = async (before: string): Promise<void> => {
       const after = `echo "$CAIRN_BACKUP_NAME $CAIRN_BACKUP_EXIT" >> '${log}'; rm -rf '${snapshot}'`
       const ping = `http://127.0.0.1:${(server.address() as AddressInfo).port}/alive`
@@ -80,7 +82,8 @@ test('the command after a backup gets a grace period when the node stops', () =>
     const untilStopped = `until [ -e '${stopped}' ]; do sleep 0.05; done`
     const after = `touch '${started}'; ${untilStopped}; touch '${ended}'; sleep 600`
     const schedule = { name: 'b', path: folder, everyMs: 1, createdMs: 0, args: [], before: 'false', after }
-    const run = runBackup({ home: folder, url, out, signal: stop.signal }, schedule, undefined).catch(String)
+    const jobs = backupJobs({ home: folder, url, out })
+    const run = runBackup({ home: folder, jobs, out, signal: stop.signal }, schedule, undefined).catch(String)
     assert.ok(await until(() => existsSync(`${started}`) || undefined, { limitMs: 60_000 }))
     stop.abort()
     await writeFile(`${stopped}`, '')

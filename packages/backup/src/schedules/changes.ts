@@ -1,16 +1,25 @@
-/** Creation or change of a schedule, with a preview of what its runs will leave out. */
-import { stat } from 'node:fs/promises'
+/** The schedules that commands save and remove, with a preview of what their runs will leave out. */
+
 import { CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
-import { checkNotOwn } from '../files/own-directories.ts'
-import { type Sources, sourcesOf, walkSources } from '../files/sources.ts'
-import { firstRunMs, type Schedule, writeRecord } from '../policy/schedules.ts'
+import { checkedSources } from '../files/source-checks.ts'
+import { pathBelow, type Sources, walkSources } from '../files/sources.ts'
+import {
+  firstRunMs,
+  pathsOf,
+  readRecord,
+  removeRecord,
+  type Schedule,
+  savesCommand,
+  writeRecord
+} from '../policy/schedules.ts'
 import { type BackupSettings, settingsOfArgs } from '../policy/settings.ts'
 import { machineTimeZone } from '../policy/time-zone.ts'
+import { mayGainHiddenFiles } from '../run/plan.ts'
 import { backupRef, readBackupRecord } from '../states/record.ts'
 import { statesOf } from '../states/states.ts'
-import { mayGainHiddenFiles } from './plan.ts'
+import { keptArgs } from './plans.ts'
 
 /** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
 const PREVIEW_ENTRIES_MAX = 10_000
@@ -25,6 +34,7 @@ interface ScheduleRequest extends Pick<Schedule, 'name' | 'everyMs' | 'before' |
   timeZone: string | undefined
   /** Whether the node runs. Otherwise the settings that the backup remembers are unknown. */
   isRunning: boolean
+  earlier: Schedule | undefined
   /** Called before anything is written. */
   prepareEncryption(choice: { encrypt: boolean | undefined; isNew: boolean }): Promise<void>
 }
@@ -38,11 +48,24 @@ interface SavedSchedule {
   hasStates: boolean
   /** The time until its first run. */
   waitMs: number
+  /** Set if it no longer saves all that the earlier schedule did. */
+  warning: string | undefined
+}
+
+/** The schedule of this name, without the settings that its backup remembers by now. */
+export async function earlierSchedule(
+  { home, reporter }: Context,
+  name: string
+): Promise<Schedule | undefined> {
+  const earlier = await readRecord(home, 'schedule', name, reporter.warn)
+  return (
+    earlier && { ...earlier, args: keptArgs(earlier, await readRecord(home, 'runs', name, reporter.warn)) }
+  )
 }
 
 export async function saveSchedule(
   context: Context,
-  { isCommand, minutes, timeZone, isRunning, prepareEncryption, ...fields }: ScheduleRequest
+  { isCommand, minutes, timeZone, isRunning, earlier, prepareEncryption, ...fields }: ScheduleRequest
 ): Promise<SavedSchedule> {
   const { home, reporter, signal } = context
   const { name, paths, before, args } = fields
@@ -67,14 +90,24 @@ export async function saveSchedule(
   const schedule = { ...fields, path: paths[0] as string, at, createdMs: Date.now() }
   await writeRecord(home, 'schedule', schedule)
   const waitMs = firstRunMs(schedule) - schedule.createdMs
-  return { schedule, settings, hidden, hasStates: states.length > 0, waitMs }
+  const warning = earlier && droppedText(earlier, schedule)
+  return { schedule, settings, hidden, hasStates: states.length > 0, waitMs, warning }
 }
 
-async function checkedSources(paths: readonly string[], home: string): Promise<Sources> {
-  const sources = sourcesOf(paths)
-  for (const path of paths) await stat(path)
-  await checkNotOwn(sources, home)
-  return sources
+/** The paths replace the earlier ones, although the user may have meant to add a folder. */
+function droppedText(earlier: Schedule, changed: Schedule): string | undefined {
+  const [before, after] = [pathsOf(earlier), pathsOf(changed)]
+  if (savesCommand(earlier)) {
+    if (JSON.stringify(before) === JSON.stringify(after)) return undefined
+    return `${safe(changed.name)} no longer saves the output of its earlier command`
+  }
+  const isInside = (path: string): boolean => after.some((one) => pathBelow(one, path) !== undefined)
+  const dropped = before.filter((path) => savesCommand(changed) || !isInside(path))
+  if (dropped.length === 0) return undefined
+  return (
+    `${safe(changed.name)} no longer backs up ${safe(dropped.join(', '))}.\n` +
+    '  If that is a mistake, repeat the command with all paths.'
+  )
 }
 
 /** The first hidden entries that a backup with these settings leaves out. */
@@ -88,4 +121,12 @@ async function previewHidden(
   let entries = 0
   for await (const _ of walkSources(sources, selection.how)) if (++entries >= PREVIEW_ENTRIES_MAX) break
   return selection.skipped().hidden.paths
+}
+
+/** The states stay. @throws CairnError NOT_FOUND */
+export async function removeSchedule(home: string, name: string): Promise<void> {
+  if (!(await removeRecord(home, 'schedule', name))) {
+    throw new CairnError('NOT_FOUND', `${name} is not scheduled on this node`, { hint: 'cairn backup ls' })
+  }
+  await removeRecord(home, 'runs', name)
 }

@@ -1,20 +1,19 @@
 // limit: 120 s
+// beside others
 /** What a browser with local authority still cannot do: set a command, or write into the data directory. */
+
 import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { readRecord, writeRecord } from '@cairn/backup'
+import { createScheduler, planRestore } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { LOCAL_ROUTES, type StoredBackup } from '@cairn/gateway/local'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { openMachine } from '../../src/machine/calls.ts'
-import { conflictsOf } from '../../src/machine/destination.ts'
-import { createRunControl } from '../../src/machine/run-control.ts'
-import { writeRunning } from '../../src/session/home.ts'
-import { openHost } from '../../src/session/host.ts'
-import { jsonLines } from '../support/run.ts'
-import { inProcess, inScope, type Scope } from '../support/scope.ts'
+import { readRecord, writeRecord } from '../../packages/backup/test/support/internals.ts'
+import { openHost, openMachine, writeRunning } from '../../packages/cli/test/support/internals.ts'
+import { jsonLines } from '../../packages/cli/test/support/run.ts'
+import { inProcess, inScope, type Scope } from '../../packages/cli/test/support/scope.ts'
 
 const HOUR_MS = 3_600_000
 
@@ -26,7 +25,7 @@ async function machineOf({ folder, url, node }: Scope) {
   const { calls, finished } = await openMachine({
     home,
     url,
-    runs: createRunControl(),
+    scheduler: createScheduler(home),
     signal,
     warn: (text) => assert.unreachable(text),
     async runCommand(_, args) {
@@ -138,8 +137,9 @@ test('a restore neither writes into the data directory nor overwrites unasked', 
     const host = await openHost({ home, node: [scope.url] })
     const reporter = { info() {}, warn() {}, emit() {}, showsProgress: false }
     const context = { ...host, signal: new AbortController().signal, reporter }
-    const compare = (limitMs: number) =>
-      conflictsOf(context, { state, path: [] }, { folder, leaf: 'tree' }, limitMs)
+    const compare = async (limitMs: number) =>
+      (await planRestore(context, { name: 'docs', state, path: [] }, { folder, leaf: 'tree' }, limitMs))
+        .conflicts
     assert.is(await compare(120_000), undefined)
     assert.equal(await compare(0), { paths: [], hasMore: true, freeLeaf: 'tree (restored)' })
 
