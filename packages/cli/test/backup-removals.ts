@@ -1,13 +1,15 @@
 /** Rewrites that stop halfway, removals of partial states, and states that share a label. */
 // limit: 300 s
+
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BackupEvent, backUp, rewrite, titleAt } from '@cairn/backup'
+import { type BackupEvent, backUp, rewrite } from '@cairn/backup'
 import { type Client, createClient } from '@cairn/client'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openHost } from '../src/session/host.ts'
 import { inScope, type Scope } from './support/scope.ts'
+import { titleAt } from './support/titles.ts'
 
 type Context = Parameters<typeof rewrite>[0]
 

@@ -3,7 +3,7 @@
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { delayAfter, hasSchedules, nextStateMs, scheduleReports, titleAt } from '@cairn/backup'
+import { hasSchedules, scheduleReports } from '@cairn/backup'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { leftOf, parseEvery, parseTimeOfDay } from '../src/commands/backup.ts'
@@ -74,17 +74,6 @@ backup('a time of day may be written in the usual ways', () => {
     assert.throws(() => parseTimeOfDay(text), /time of day/)
 })
 
-backup('states stay in order when the clock is set back a little, but follow no state in the future', () => {
-  const at = (...times: string[]) => {
-    const states = times.map((time) => ({ atMs: Date.parse(`${time}Z`) }))
-    return titleAt('a@b', nextStateMs(states, Date.parse('2026-12-21T03:04:05.678Z')))
-  }
-  assert.is(at(), 'a@b@2026-12-21T030405')
-  assert.is(at('2026-12-20T03:04:05'), 'a@b@2026-12-21T030405')
-  assert.is(at('2026-12-21T03:30:00'), 'a@b@2026-12-21T033001')
-  assert.is(at('2027-12-31T23:59:59', '2026-12-21T03:04:05'), 'a@b@2026-12-21T030406')
-})
-
 backup('a schedule survives a restart of the node, reports its failures, and ends when removed', async () => {
   await inTempFolder(async (folder) => {
     const env = { CAIRN_HOME: join(folder, 'home') }
@@ -125,11 +114,6 @@ backup('a schedule survives a restart of the node, reports its failures, and end
       await run('stop')
     }
   })
-})
-
-backup('a failed backup is retried within a minute, then at least every ten minutes', () => {
-  const delays = [0, 1, 2, 6, 2_000].map((failures) => delayAfter(failures, 86_400_000) / 1_000)
-  assert.equal(delays, [86_400, 30, 60, 600, 600])
 })
 
 backup.run()

@@ -1,15 +1,16 @@
 // limit: 120 s
 /** The CLI and the library on buckets with versioning, object lock and a quota, plain and encrypted. */
+
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTick } from 'node:timers/promises'
-import { titleAt } from '@cairn/backup'
 import { createClient, type RefState } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { secretsOf } from '../src/session/secret.ts'
 import { jsonLines } from './support/run.ts'
 import { FILES, inScope } from './support/scope.ts'
+import { titleAt } from './support/titles.ts'
 
 const versions = suite('versioned buckets')
 

@@ -1,37 +1,11 @@
 // limit: 120 s
 import { chmod, chown, mkdir, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { targetOf } from '@cairn/backup'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inTempFolder } from './support/run.ts'
 import { inScope } from './support/scope.ts'
 
 const target = suite('get target')
-
-target('a file goes into a target folder; a folder becomes the target', () =>
-  inTempFolder(async (at) => {
-    await mkdir(join(at, 'there'))
-    assert.is(await targetOf(join(at, 'there'), 'a.txt', 'file'), join(at, 'there', 'a.txt'))
-    assert.is(await targetOf(join(at, 'new.txt'), 'a.txt', 'file'), join(at, 'new.txt'))
-    assert.is(await targetOf(`${join(at, 'new')}/`, 'photos', 'directory'), join(at, 'new'))
-  })
-)
-
-target('a missing parent folder is reported with a mkdir hint', () =>
-  inTempFolder(async (at) => {
-    const missing = join(at, 'my photos')
-    for (const output of [join(missing, 'a.txt'), `${missing}/`]) {
-      const error = await targetOf(output, 'a.txt', 'file').then(
-        () => assert.unreachable(),
-        (error) => error
-      )
-      assert.is(error.code, 'NOT_FOUND')
-      assert.match(error.message, missing)
-      assert.match(error.shellHint, `mkdir -p '${missing}'`)
-    }
-  })
-)
 
 target(
   'an existing folder keeps its mode and owner, also behind a link, and a new one gets the stored mode',

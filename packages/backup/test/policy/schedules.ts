@@ -1,8 +1,9 @@
 /** The rules for due and overdue backups, and the alert for an overdue one. */
+
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { scheduleProblems } from '../../src/policy/problems.ts'
-import { isDue, isOverdue, writeRecord } from '../../src/policy/schedules.ts'
+import { delayAfter, isDue, isOverdue, writeRecord } from '../../src/policy/schedules.ts'
 import { inTempFolder } from '../support/folder.ts'
 
 const test = suite('backup schedule')
@@ -67,6 +68,11 @@ test('a backup is overdue half an interval after it was due', async () => {
       'the backup p is overdue: its latest state is not on another machine yet'
     ])
   })
+})
+
+test('a failed backup is retried within a minute, then at least every ten minutes', () => {
+  const delays = [0, 1, 2, 6, 2_000].map((failures) => delayAfter(failures, 86_400_000) / 1_000)
+  assert.equal(delays, [86_400, 30, 60, 600, 600])
 })
 
 test.run()

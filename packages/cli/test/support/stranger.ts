@@ -1,11 +1,11 @@
 /** Fixture: a second owner in an open network, who uses the same names and titles for other content. */
 
 import { setTimeout as delay } from 'node:timers/promises'
-import { titleAt } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import { type CairnNode, createNode } from '@cairn/node'
 import * as assert from 'uvu/assert'
 import { inScope, type Scope } from './scope.ts'
+import { titleAt } from './titles.ts'
 
 const POLL_MS = 20
 

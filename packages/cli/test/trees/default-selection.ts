@@ -1,12 +1,13 @@
 /** What a backup stores without options, and what it goes on leaving out. */
 // limit: 180 s
+
 import { chown, link, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { titleAt } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { inScope, type Scope } from '../support/scope.ts'
+import { titleAt } from '../support/titles.ts'
 
 const test = suite('default selection')
 

@@ -1,5 +1,6 @@
 /** What a backup cannot read keeps its last version, so retention never removes the only copy. */
 // limit: 300 s
+
 import fs from 'node:fs'
 import {
   mkdir,
@@ -15,7 +16,6 @@ import {
 } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
 import { join, resolve } from 'node:path'
-import { titleAt } from '@cairn/backup'
 import { cidOf } from '@cairn/blocks'
 import { createClient } from '@cairn/client'
 import { CairnError } from '@cairn/core'
@@ -23,6 +23,7 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../support/run.ts'
 import { FILES, inProcess, inScope, type Scope } from '../support/scope.ts'
+import { titleAt } from '../support/titles.ts'
 
 const test = suite('last versions')
 

@@ -1,13 +1,14 @@
 /** A put or backup never stores Cairn's keys or blocks, and names the earlier states that contain a key. */
 // limit: 120 s
+
 import { link, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { titleAt } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { ownSecret } from '../../src/session/secret.ts'
 import { inScope } from '../support/scope.ts'
+import { titleAt } from '../support/titles.ts'
 
 const test = suite('own directories')
 

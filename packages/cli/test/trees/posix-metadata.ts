@@ -1,13 +1,11 @@
-/** Links, owners and attributes survive a backup, and their record cannot reach outside the target. */
+/** Links, owners and attributes survive a backup. */
 
 // limit: 180 s
-import { chmod, chown, link, mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
+import { chmod, chown, link, stat } from 'node:fs/promises'
 import { join } from 'node:path'
-import { applyMetadata, METADATA_FILE } from '@cairn/backup'
 import { getAttribute, setAttribute } from '@napi-rs/xattr'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { inTempFolder } from '../support/run.ts'
 import { inScope } from '../support/scope.ts'
 
 const test = suite('hard links and owners')
@@ -61,36 +59,6 @@ test('extended attributes and setuid bits are reported if dropped, and restored 
       assert.is((await cairn('get', 'b', '-o', back, '--force', ...flags)).exit, 0)
       assert.is((await stat(join(back, 'sub/big'))).mode & 0o7777, mode)
     }
-  })
-})
-
-test('entries outside the target, behind a symlink or with other content are skipped', async () => {
-  await inTempFolder(async (folder) => {
-    const target = join(folder, 'target')
-    await mkdir(target)
-    await symlink('..', join(target, 'up'))
-    for (const path of ['outside', 'target/a']) await writeFile(join(folder, path), 'same')
-    await writeFile(join(target, 'b'), 'other')
-    const links = [['a', '../outside', 'up/outside', 'b', 'missing']]
-    const record = (metadata: object) => writeFile(join(target, METADATA_FILE), JSON.stringify(metadata))
-    await record({ v: 1, links, owners: { '1:1': ['../outside', 'up/outside'] } })
-    assert.is(await applyMetadata(target, { hardLinks: true, owners: true }), 6)
-    assert.is((await stat(join(target, 'a'))).nlink, 1)
-    assert.is(await readFile(join(target, 'b'), 'utf8'), 'other')
-    const xattrs = Object.fromEntries(
-      ['../outside', 'up/outside', 'up'].map((at) => [at, { 'user.a': 'YQ==' }])
-    )
-    await record({ v: 1, links: [], owners: {}, xattrs })
-    assert.is(await applyMetadata(target, { xattrs: true }), 3)
-    await record({
-      v: 1,
-      links: [],
-      owners: {},
-      specialBits: { '../outside': 0o4000, 'up/outside': 0o4000, up: 0o4000 }
-    })
-    assert.is(await applyMetadata(target, { owners: true }), 3)
-    await record({ v: 1, links: [[1]], owners: {} })
-    assert.is(await applyMetadata(target, {}).catch(({ code }) => code), 'BAD_DAG')
   })
 })
 

@@ -3,7 +3,6 @@
 import { execFile } from 'node:child_process'
 import { chmod, link, mkdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { METADATA_FILE } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -85,12 +84,13 @@ test('files that a newer state has apart do not stay linked', () =>
 
 test('the metadata file is private, also that of a 0.2.0 backup, which has no mode', () =>
   inScope(async ({ cairn, folder, url, node }) => {
-    const old = [{ path: METADATA_FILE, content: '{"v":1,"links":[],"owners":{}}' }]
+    const metadataFile = '.cairn-metadata.json'
+    const old = [{ path: metadataFile, content: '{"v":1,"links":[],"owners":{}}' }]
     await createClient({ url, token: node.token }).putDir(old, { ref: { name: 'old' } })
     await cairn('backup', join(folder, 'tree'), '--name', 'new', '--owners')
     for (const name of ['old', 'new']) {
       assert.is((await cairn('get', name, '-o', join(folder, name))).exit, 0)
-      assert.is(await modeOf(folder, name, METADATA_FILE), '600', name)
+      assert.is(await modeOf(folder, name, metadataFile), '600', name)
     }
   }))
 
