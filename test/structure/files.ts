@@ -10,7 +10,7 @@ import { filesBelow, MODULES, none, ROOT, textOf } from './tree.ts'
 /** Modules without tests of their own, and where they are tested instead. */
 const UNTESTED: Record<string, string> = {
   'packages/node/test/api/': 'contains only types',
-  'packages/backup/test/api/': 'contains only types',
+  'packages/backup/test/api/': 'contains types, and one function that all other modules use',
   'packages/backup/test/states/': 'needs nodes: see packages/cli/test',
   'packages/backup/test/inspect/': 'needs nodes: see packages/cli/test',
   'packages/backup/test/upload/': 'needs nodes: see packages/cli/test',

@@ -5,6 +5,7 @@ import { stat } from '@cairn/blocks'
 import { splitOwner } from '@cairn/client/internal'
 import { CairnError } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { undefinedOn } from '../api/errors.ts'
 import { pathBelow } from '../files/sources.ts'
 import { blocksOf, find } from '../states/dag.ts'
 import { descriptionIfReadable } from '../states/descriptions.ts'
@@ -31,10 +32,7 @@ async function pathInStates(context: Context, name: string, states: readonly Bac
 }
 
 async function findIn({ signal, ...context }: Context, { root }: BackupState, path: string) {
-  return await find(`${root}${path}`, await context.client(), signal).catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    return undefined
-  })
+  return await find(`${root}${path}`, await context.client(), signal).catch(undefinedOn('NOT_FOUND'))
 }
 
 /** Lists each distinct version of a path once, with the newest state that contains it. */

@@ -2,11 +2,12 @@
  * What is known of the states that Cairn versions up to 0.6.0 saved, which have no description. Those
  * versions kept a few facts in the record of the backup's name. Each fact only ever makes Cairn more careful.
  */
+
 import { resolve } from 'node:path'
 import { type GetBlock, resolvePath } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
 import { openBackupRecord } from '@cairn/client/internal'
-import { CairnError } from '@cairn/core'
+import { undefinedOn } from '../api/errors.ts'
 import { nodeOf } from '../files/earlier-tree.ts'
 import type { Mount } from '../files/mounts.ts'
 import { commonParent, pathBelow } from '../files/sources.ts'
@@ -57,9 +58,7 @@ export async function recordedSources(
 ): Promise<string[][] | undefined> {
   const inTree = sources?.map((path) => pathBelow(commonParent(sources), resolve(path)) ?? [])
   for (const path of inTree ?? []) {
-    const cid = await resolvePath(root, path.join('/'), getBlock).catch((error: unknown) => {
-      if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    })
+    const cid = await resolvePath(root, path.join('/'), getBlock).catch(undefinedOn('NOT_FOUND'))
     // The folders above the paths of a run have no attributes.
     const node = cid && (await nodeOf(cid, getBlock))
     if (node === undefined || (node.attributes === undefined && settings.preserve !== false)) return undefined

@@ -2,8 +2,10 @@
  * Recovery of a network: forced reconfiguration of the names that have lost their quorum for good, and then
  * the search for the data that was lost with it. A name that fails does not stop the others.
  */
+
 import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
 import { CairnError, fromRefName } from '@cairn/core'
+import { undefinedOn } from '../api/errors.ts'
 import { type Fallback, fallBack } from './fall-back.ts'
 import { blockedWithoutOwner, committedState, offlineVoters, onlineNodes } from './voters.ts'
 
@@ -147,9 +149,7 @@ async function recoverAll(job: Recovery, first: readonly LastKnown[]): Promise<v
   const { client, owners, rows, signal } = job
   // Offline nodes go first, so that the new configurations leave them out.
   for (const id of new Set(first.flatMap((ref) => offlineVoters(ref, job.online).map(({ peer }) => peer)))) {
-    await client.forget(id).catch((error: unknown) => {
-      if (!CairnError.is(error, 'NOT_FOUND')) throw error // NOT_FOUND: it was forgotten earlier
-    })
+    await client.forget(id).catch(undefinedOn('NOT_FOUND')) // it was forgotten earlier
   }
   for (let refs = first; refs.length > 0;) {
     for (const ref of refs) {

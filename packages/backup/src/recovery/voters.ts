@@ -1,16 +1,15 @@
 /** The voters of a name that is to be recovered, and the forced recovery that bypasses them. */
+
 import type { Client, PeerInfo, Ref } from '@cairn/client'
 import { CairnError } from '@cairn/core'
+import { undefinedOn } from '../api/errors.ts'
 
 /** Concurrent quorum reads. One that fails may take half a minute. */
 const READS_MAX = 16
 
 /** Undefined if no committed record is known. The name's creation may be pending, and can be recovered. */
 export function committedState(reading: Promise<Ref>): Promise<Ref | undefined> {
-  return reading.catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-    return undefined
-  })
+  return reading.catch(undefinedOn('NOT_FOUND', 'TOO_FEW_REPLICAS'))
 }
 
 export function onlineNodes(peers: readonly PeerInfo[]): Set<string> {

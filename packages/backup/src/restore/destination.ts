@@ -6,6 +6,7 @@ import { basename, dirname, extname, join } from 'node:path'
 import { ifExists } from '@cairn/blocks/node'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { undefinedOn } from '../api/errors.ts'
 import { withMovedFolders } from '../files/folder-exclusions.ts'
 import { commonParent, isDirectoryAt, pathBelow } from '../files/sources.ts'
 import { pathsOf, readRecord } from '../policy/schedules.ts'
@@ -45,10 +46,9 @@ async function pathsOfState(context: Context, source: Source): Promise<string[]>
 }
 
 export async function defaultDestination(context: Context, source: Source): Promise<Destination> {
-  const { name } = source
   const sources = await pathsOfState(context, source)
   // Several folders go side by side into the destination, as they lay in their common parent.
-  const leaf = source.path.at(-1) ?? (sources.length > 1 ? undefined : lastName(sources[0] ?? name))
+  const leaf = source.path.at(-1) ?? (sources.length > 1 ? undefined : lastName(sources[0] ?? source.name))
   if (sources.length === 0) return { folder: homedir(), leaf }
   const original = join(commonParent(sources), ...source.path)
   const folder = leaf === undefined ? original : dirname(original)
@@ -144,14 +144,10 @@ async function realTarget(path: string): Promise<string> {
 async function checkOutsideHome(context: Context, { what, target: path }: Part): Promise<void> {
   const [home, target] = [await realpath(context.home), await realTarget(path)]
   const toHome = pathBelow(target, home)
-  const hasHome = async (names: string[]): Promise<boolean> =>
-    find([what, ...names].join('/'), await context.client(), context.signal).then(
-      () => true,
-      (error: unknown) => {
-        if (!CairnError.is(error, 'NOT_FOUND')) throw error
-        return false
-      }
-    )
+  const hasHome = async (names: string[]): Promise<boolean> => {
+    const finding = find([what, ...names].join('/'), await context.client(), context.signal)
+    return (await finding.catch(undefinedOn('NOT_FOUND'))) !== undefined
+  }
   if (pathBelow(home, target) === undefined && (toHome === undefined || !(await hasHome(toHome)))) return
   throw new CairnError(
     'BAD_REQUEST',

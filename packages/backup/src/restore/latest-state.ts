@@ -2,10 +2,12 @@
  * Choice of the state that `cairn restore NAME` restores. A backup without a quorum saves its state and
  * leaves the name behind, so the states decide. They are pins, which any machine of their owner can list.
  */
+
 import type { Client, Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'
 import { backupReportOf, CairnError, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { undefinedOn } from '../api/errors.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { lockedStates } from '../states/own-locks.ts'
 import { partialNameOf, partialOf } from '../states/partial.ts'
@@ -82,9 +84,7 @@ async function backupNameIn(
     .sort((a, b) => a.length - b.length)
   const name = prefixes.includes(what) ? what : prefixes[0]
   if (name === undefined || name === what) return name
-  const resolved = await client.meant(what, { signal }).catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND') && !CairnError.is(error, 'TOO_FEW_REPLICAS')) throw error
-  })
+  const resolved = await client.meant(what, { signal }).catch(undefinedOn('NOT_FOUND', 'TOO_FEW_REPLICAS'))
   const found = resolved?.ref?.name ?? name
   return prefixes.includes(found) ? found : undefined
 }

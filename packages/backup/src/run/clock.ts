@@ -2,8 +2,10 @@
  * The checks of this machine's clock before a backup and before a removal. A state's date decides when
  * retention removes it.
  */
+
 import { CairnError, clockFault, durationText } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { undefinedOn } from '../api/errors.ts'
 
 /** A clock this far ahead of the nodes' is wrong. A wrong time zone stays below it. */
 const AHEAD_OF_NODES_MAX_MS = 86_400_000
@@ -36,10 +38,8 @@ export async function unconfirmedClockText({
  * @throws CairnError CLOCK_UNCONFIRMED
  */
 export async function checkClock({ client, signal }: Pick<Context, 'client' | 'signal'>): Promise<void> {
-  const problem = await (await client()).clockProblem({ signal }).catch((error: unknown) => {
-    if (CairnError.is(error, 'FORBIDDEN')) return undefined // the token may only write
-    throw error
-  })
+  // The token may only write.
+  const problem = await (await client()).clockProblem({ signal }).catch(undefinedOn('FORBIDDEN'))
   const nowMs = Date.now()
   if (clockFault({ nowMs, storedMs: problem?.earliestMs }) === undefined) return
   const { message, hint } = problem ?? {

@@ -1,8 +1,10 @@
 /** The late update of a name, after a run without a quorum has saved its state. */
+
 import { labelOfTitle } from '@cairn/blocks'
 import { putFacts } from '@cairn/client/internal'
-import { CairnError, safe } from '@cairn/core'
+import { safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { undefinedOn } from '../api/errors.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { readRecord, removeRecord } from '../policy/schedules.ts'
 import { isForeignPlainName, nameTakenError } from '../states/plain-name.ts'
@@ -16,10 +18,7 @@ export async function publish(context: Context, name: string): Promise<void> {
   if (pending === undefined) return
   const client = await context.client()
   const latest = latestState(await statesOf(client, name, signal), Date.now())
-  const ref = await client.refs.get(name, { latest: true, signal }).catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error
-    return undefined
-  })
+  const ref = await client.refs.get(name, { latest: true, signal }).catch(undefinedOn('NOT_FOUND'))
   const putMs = (ref && putFacts(ref)?.putMs) ?? 0
   const isLatest = latest !== undefined && labelOfTitle(latest.name) === pending.title
   const isDue = isLatest && (putMs <= pending.savedMs || isInFuture(putMs, Date.now()))

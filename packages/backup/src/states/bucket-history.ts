@@ -1,7 +1,9 @@
 /** `BUCKET@TIME`: a versioned bucket as it was at a time, written as in backup states or in ISO 8601. */
+
 import { bucketAt, type GetBlock, type parseCid } from '@cairn/blocks'
-import type { Client, Meant } from '@cairn/client'
+import type { Client } from '@cairn/client'
 import { CairnError, operand, safe } from '@cairn/core'
+import { undefinedOn } from '../api/errors.ts'
 import { parseNameAtTime } from './time-suffix.ts'
 
 type Cid = ReturnType<typeof parseCid>
@@ -27,22 +29,14 @@ export async function findPastBucket(
   const wanted = parseNameAtTime(text)
   if (wanted === undefined) return undefined
   const { name, untilMs, path } = wanted
+  const resolved = (typed: string) => client.meant(typed, { signal }).catch(undefinedOn('NOT_FOUND'))
   // A name with a date in it takes precedence, as it always has.
-  if ((await resolved(client, text, signal)) !== undefined) return undefined
-  const { root, path: below = [] } = (await resolved(client, name, signal)) ?? {}
+  if ((await resolved(text)) !== undefined) return undefined
+  const { root, path: below = [] } = (await resolved(name)) ?? {}
   if (root === undefined || below.length > 0) return undefined
   const folder = await bucketAt(root, untilMs, getBlock)
   if (folder !== undefined) return { name, root, folder, path: path.slice(1) }
   throw new CairnError('NOT_FOUND', `${safe(name)} has no versioning, and no backup state of that time`, {
     hint: `if it is a backup, list its states: cairn backup ls ${operand(name)}`
   })
-}
-
-async function resolved(client: Client, text: string, signal: AbortSignal): Promise<Meant | undefined> {
-  try {
-    return await client.meant(text, { signal })
-  } catch (error) {
-    if (CairnError.is(error, 'NOT_FOUND')) return undefined
-    throw error
-  }
 }

@@ -3,12 +3,14 @@
  * encrypted name may use the same name in plain text. Once the encrypted name is gone, the spelling resolves
  * to that person's name, and a run would apply its retention to that person's states.
  */
+
 import { resolve } from 'node:path'
 import { HIDDEN_PREFIX, hideName } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
 import { writerOf } from '@cairn/client/internal'
 import { BACKUP_SETTINGS, CairnError, operand, safe, toRefName } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { undefinedOn } from '../api/errors.ts'
 import type { Sources } from '../files/sources.ts'
 import { readBackupRecord } from './record.ts'
 import { isDecrypted, isShared, statesOf } from './states.ts'
@@ -57,13 +59,8 @@ export async function isForeignPlainName(
 
 /** A removed name still has a record. Without a quorum, the name is checked when it is updated. */
 async function hasRecord(client: Client, stored: string, signal: AbortSignal): Promise<boolean> {
-  try {
-    await client.refs.get(stored, { signal })
-    return true
-  } catch (error) {
-    if (CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'TOO_FEW_REPLICAS')) return false
-    throw error
-  }
+  const ref = await client.refs.get(stored, { signal }).catch(undefinedOn('NOT_FOUND', 'TOO_FEW_REPLICAS'))
+  return ref !== undefined
 }
 
 export function nameTakenError(name: string): CairnError {

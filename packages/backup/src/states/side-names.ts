@@ -2,9 +2,11 @@
  * The names that a command keeps beside a backup until it has finished, such as `NAME@partial`. A key in its
  * metadata distinguishes each from a user's name with that spelling.
  */
+
 import type { Client, Ref } from '@cairn/client'
 import { writerOf } from '@cairn/client/internal'
 import { CairnError } from '@cairn/core'
+import { undefinedOn } from '../api/errors.ts'
 import { hasPlainNamesake, isDecrypted, isShared } from './states.ts'
 
 export interface SideName {
@@ -69,7 +71,6 @@ export async function removeSideName(
   { name, hiddenAs = name }: Pick<Ref, 'name' | 'hiddenAs'>,
   signal: AbortSignal
 ): Promise<void> {
-  await client.refs.rm(hiddenAs, { signal }).catch((error: unknown) => {
-    if (!CairnError.is(error, 'NOT_FOUND')) throw error // a simultaneous command has removed it
-  })
+  // A simultaneous command may have removed it.
+  await client.refs.rm(hiddenAs, { signal }).catch(undefinedOn('NOT_FOUND'))
 }
