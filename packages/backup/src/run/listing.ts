@@ -14,8 +14,9 @@ import { applyRetention, isInFuture, isMisdated, shrunkFrom } from '../policy/re
 import { isOverdue, pathsOf, readRecord, readRecords } from '../policy/schedules.ts'
 import type { StateDescription } from '../states/description.ts'
 import { descriptionIfReadable } from '../states/descriptions.ts'
-import { isLocked, ownLocks, removedLockedStates } from '../states/locks.ts'
+import { isLocked, removedLockedStates } from '../states/locks.ts'
 import { leaseStatus, lostRootTest } from '../states/losses.ts'
+import { ownLocks } from '../states/own-locks.ts'
 import { backupOfPartial, partialOf, partialText } from '../states/partial.ts'
 import { backupRef, readBackupRecord, recordOf } from '../states/record.ts'
 import {

@@ -16,7 +16,8 @@ import {
   shrunkFrom
 } from '../policy/retention.ts'
 import { copiesOf, uncountedNodes } from '../states/copies.ts'
-import { isLocked, ownLocks } from '../states/locks.ts'
+import { isLocked } from '../states/locks.ts'
+import { ownLocks } from '../states/own-locks.ts'
 import { rivalBackup, rivalPauseText } from '../states/rivals.ts'
 import {
   type BackupState,

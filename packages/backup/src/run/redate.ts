@@ -1,8 +1,9 @@
 /** Correction of the dates that a wrong clock gave to states. Retention is paused until then. */
+
 import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isMisdated } from '../policy/retention.ts'
-import { backupRef, readBackupRecord, withChangedSettings } from '../states/record.ts'
+import { recordOf, withChangedSettings } from '../states/record.ts'
 import { type BackupState, removeState, statesOf, titleAt } from '../states/states.ts'
 import { minuteText } from './prune.ts'
 
@@ -48,15 +49,14 @@ export async function redate(
   await acceptGap(context, name)
 }
 
-async function acceptGap({ reporter, signal, ...context }: Context, name: string): Promise<void> {
-  const [client, secret] = [await context.client(), await context.secret()]
-  const ref = await backupRef(client, name, signal)
-  const record = await readBackupRecord(ref?.metadata, secret)
-  if (ref?.root === undefined || record.settings.gapMs === undefined) return
+async function acceptGap(context: Context, name: string): Promise<void> {
+  const { reporter, signal } = context
+  const { ref, settings } = await recordOf(context, name)
+  if (ref?.root === undefined || settings.gapMs === undefined) return
+  const client = await context.client()
   const { root, sequence: ifSequence } = ref
   const encrypt = await client.isEncrypted(root, { signal })
-  const change = { ref, record, changes: { gapMs: undefined } }
-  const metadata = await withChangedSettings(ref.metadata, change, { root, encrypt, secret })
+  const metadata = await withChangedSettings(context, ref, { root, encrypt, changes: { gapMs: undefined } })
   await client.refs.set(name, root, { metadata, hide: ref.hiddenAs !== undefined, ifSequence, signal })
   reporter.info('Retention resumes with the next backup.')
 }

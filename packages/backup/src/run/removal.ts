@@ -1,12 +1,12 @@
 /** Removal of a whole backup: its name, its states, its partial state and its schedule. */
-import type { Client, TrashEntry } from '@cairn/client'
+import type { TrashEntry } from '@cairn/client'
 import { CairnError, LOCK_MS, networkKind } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { removeRecord } from '../policy/schedules.ts'
-import { foreignPartialText, partialOf } from '../states/partial.ts'
+import { foreignPartialText } from '../states/partial.ts'
 import { rivalBackup, rivalError, rivalText } from '../states/rivals.ts'
 import { PARTIAL, removeSideName, STAGING, sideNamesOf } from '../states/side-names.ts'
-import { backupToRemove, isDecrypted, removeState, statesOf } from '../states/states.ts'
+import { backupToRemove, isDecrypted, removeState } from '../states/states.ts'
 import { plainStatesText } from './prune.ts'
 
 interface RemovalOptions {
@@ -66,17 +66,4 @@ export async function removeBackup(
     reporter.warn(`no states were removed: ${rivalText(rival)}.\n  To remove a state: cairn rm TITLE`)
   if (left > 0) reporter.info(plainStatesText(name, left))
   return entry
-}
-
-/** The states that a backup keeps without its name. Other names have none. */
-export async function remainsOfBackup(
-  client: Client,
-  name: string,
-  signal: AbortSignal
-): Promise<{ states: number; hasPartial: boolean }> {
-  const [states, partial] = await Promise.all([
-    statesOf(client, name, signal),
-    partialOf(client, name, signal)
-  ])
-  return { states: states.length, hasPartial: partial !== undefined }
 }

@@ -2,9 +2,7 @@
 import type { Ref } from '@cairn/client'
 import { putFacts, withPutOf } from '@cairn/client/internal'
 import { onlyFields, withFields, withoutFields } from '@cairn/core'
-import type { Context } from '../api/context.ts'
 import { withIncompleteReplacement } from '../migrations/undescribed.ts'
-import type { BackupSettings } from '../policy/settings.ts'
 import { withPurged } from '../states/purge.ts'
 import { readBackupRecord, withChangedSettings } from '../states/record.ts'
 import type { Rewriting, Staged } from './rewrite-tree.ts'
@@ -23,7 +21,7 @@ export async function rememberPurged(job: Rewriting, lines: readonly string[]): 
   const purged = withPurged(settings.purged, lines)
   const encrypt = await client.isEncrypted(root, { signal })
   const metadata = {
-    ...(await withRecord(context, ref, { root, encrypt, changes: { purged } })),
+    ...(await withChangedSettings(context, ref, { root, encrypt, changes: { purged } })),
     ...onlyFields(ref.metadata, 'backupReport')
   }
   await client.refs.set(backup.name, root, { metadata, ifSequence, signal })
@@ -37,7 +35,10 @@ export async function replaceRoot(job: Rewriting, original: Root, staged: Staged
   const ref = await client.refs.get(backup.name, { latest: true, signal })
   if (!original.equals(ref.root)) return
   const { cid: root, isEncrypted: encrypt } = staged
-  const metadata = withContentOf(await withRecord(context, ref, { root, encrypt, changes: {} }), staged)
+  const metadata = withContentOf(
+    await withChangedSettings(context, ref, { root, encrypt, changes: {} }),
+    staged
+  )
   await client.refs.set(backup.name, root, { metadata, keep: 0, ifMatch: `${original}`, signal })
 }
 
@@ -64,14 +65,4 @@ export async function listIncomplete(
     ifSequence,
     signal
   })
-}
-
-async function withRecord(
-  context: Context,
-  ref: Ref,
-  { root, encrypt, changes }: { root: Root; encrypt: boolean; changes: BackupSettings }
-): Promise<Ref['metadata']> {
-  const secret = await context.secret()
-  const record = await readBackupRecord(ref.metadata, secret)
-  return await withChangedSettings(ref.metadata, { ref, record, changes }, { root, encrypt, secret })
 }

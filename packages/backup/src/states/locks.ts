@@ -9,8 +9,6 @@ import type { Context } from '../api/context.ts'
 import { type LockedState, lockedStates, type StateOfLock } from './own-locks.ts'
 import { allBackups } from './states.ts'
 
-export { type LockedState, ownLocks } from './own-locks.ts'
-
 export function isLocked({ root }: Pick<LockedState, 'root'>, locks: readonly LockedState[]): boolean {
   return locks.some((lock) => lock.root.equals(root))
 }

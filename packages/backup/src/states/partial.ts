@@ -3,10 +3,12 @@
  * the run has got. It is no pin and has no date, so neither retention nor a restore takes it for a state of
  * the backup. A name, unlike a pin, claims only what each update adds.
  */
+
 import type { Client, Ref } from '@cairn/client'
 import { CairnError, fieldOf, omitUndefined, operand, safe, withFields } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { PARTIAL, removeSideName, sideNamesOf } from './side-names.ts'
+import { statesOf } from './states.ts'
 
 const { suffix: SUFFIX, flag: FLAG } = PARTIAL
 
@@ -87,3 +89,16 @@ export const partialText = (name: string): string =>
 export const foreignPartialText = (name: string): string =>
   `the unencrypted partial state ${safe(partialNameOf(name))} stays, because it may be another person's.\n` +
   `  If it is yours, remove it: cairn rm ${operand(partialNameOf(name))} --permanent`
+
+/** The states that a backup keeps without its name. Other names have none. */
+export async function remainsOfBackup(
+  client: Client,
+  name: string,
+  signal: AbortSignal
+): Promise<{ states: number; hasPartial: boolean }> {
+  const [states, partial] = await Promise.all([
+    statesOf(client, name, signal),
+    partialOf(client, name, signal)
+  ])
+  return { states: states.length, hasPartial: partial !== undefined }
+}

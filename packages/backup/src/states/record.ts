@@ -107,15 +107,17 @@ export async function withBackupRecord(
 }
 
 /** Changes the settings of a backup, and keeps the report of its last run. */
-export function withChangedSettings(
-  metadata: Metadata,
-  { ref, record, changes }: { ref: Ref; record: BackupRecord; changes: BackupSettings },
-  update: Pick<RecordUpdate, 'root' | 'encrypt' | 'secret'>
+export async function withChangedSettings(
+  context: Context,
+  ref: Ref,
+  { changes, ...update }: Pick<RecordUpdate, 'root' | 'encrypt'> & { changes: BackupSettings }
 ): Promise<Metadata> {
+  const secret = await context.secret()
+  const record = await readBackupRecord(ref.metadata, secret)
   const { unread = 0, hidden = 0, atMs = Date.now(), allowShrink = false } = backupReportOf(ref) ?? {}
   const skipped = { unread: { count: unread, paths: [] }, hidden: { count: hidden, paths: [] } }
   const run = { changes, skipped, sources: record.sources, allowShrink, atMs }
-  return withBackupRecord(metadata, { ...update, previous: ref.metadata, run })
+  return await withBackupRecord(ref.metadata, { ...update, secret, previous: ref.metadata, run })
 }
 
 async function encodeParts(record: BackupRecord, secret: Uint8Array | undefined): Promise<string[]> {

@@ -3,12 +3,12 @@
  * kind of network. In a private network, a new backup is encrypted if the user has noted the recovery phrase.
  * A name with encrypted content is never downgraded without `--no-encrypt`.
  */
+
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { isNameEncrypted } from '@cairn/client/internal'
 import { BACKUP_SETTINGS, backupReportOf, CairnError, isPersonal, safe } from '@cairn/core'
 import type { Context, Reporter } from '../api/context.ts'
-import { partialOf } from '../states/partial.ts'
-import { statesOf } from '../states/states.ts'
+import { remainsOfBackup } from '../states/partial.ts'
 
 /** Creates the key on first use, and warns before anything is encrypted that its loss is final. */
 export async function needSecret({
@@ -62,13 +62,8 @@ export async function encryptionFor(
 
 /** A backup that has states stays as it is, also after the removal of its name. */
 async function encryptsIfNew(context: Context, name: string): Promise<boolean> {
-  const { signal } = context
-  const client = await context.client()
-  const [states, partial] = await Promise.all([
-    statesOf(client, name, signal),
-    partialOf(client, name, signal)
-  ])
-  if (states.length > 0 || partial !== undefined) return false
+  const { states, hasPartial } = await remainsOfBackup(await context.client(), name, context.signal)
+  if (states > 0 || hasPartial) return false
   return (await context.isPhraseConfirmed?.()) || ((await context.offerEncryption?.()) ?? false)
 }
 
