@@ -1,7 +1,6 @@
 // limit: 120 s
 // beside others
 /** What a browser with local authority still cannot do: set a command, or write into the data directory. */
-
 import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'

@@ -1,7 +1,6 @@
 // limit: 120 s
 // beside others
 /** One scheduled run against a real node: its commands, its ping, and how `status` reports it. */
-
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { readFile, writeFile } from 'node:fs/promises'

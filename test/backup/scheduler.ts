@@ -1,7 +1,6 @@
 // limit: 120 s
 // beside others
 /** One bad schedule does not stop the others. */
-
 import { once } from 'node:events'
 import { writeFile } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'

@@ -1,5 +1,4 @@
 // limit: 120 s
-
 import { join } from 'node:path'
 import { scheduleReports } from '@cairn/backup'
 import { test } from 'uvu'

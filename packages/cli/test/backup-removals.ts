@@ -1,6 +1,5 @@
 /** Rewrites that stop halfway, removals of partial states, and states that share a label. */
 // limit: 300 s
-
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BackupEvent, backUp, rewrite } from '@cairn/backup'

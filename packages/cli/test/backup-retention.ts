@@ -1,6 +1,5 @@
 /** A backup remembers its settings, reports what it removes or leaves out, and distrusts wrong dates. */
 // limit: 300 s
-
 import { hash } from 'node:crypto'
 import { chmod, mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'

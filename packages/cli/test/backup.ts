@@ -1,6 +1,5 @@
 /** `cairn backup` with a real node process: restore, retention, schedules and timing. */
 // limit: 240 s
-
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hasSchedules, scheduleReports } from '@cairn/backup'

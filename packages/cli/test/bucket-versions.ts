@@ -1,6 +1,5 @@
 // limit: 120 s
 /** The CLI and the library on buckets with versioning, object lock and a quota, plain and encrypted. */
-
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTick } from 'node:timers/promises'

@@ -1,6 +1,5 @@
 // limit: 180 s
 /** A put beyond a limit of its caches succeeds, and prints one warning. */
-
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { fileURLToPath } from 'node:url'

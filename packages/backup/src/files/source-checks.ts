@@ -1,5 +1,4 @@
 /** Checks of a backup's paths, before a run or a schedule relies on them. */
-
 import { stat } from 'node:fs/promises'
 import { walkPath } from '@cairn/blocks/fs'
 import { CairnError } from '@cairn/core'

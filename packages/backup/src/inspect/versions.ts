@@ -1,5 +1,4 @@
 /** The versions of one file, in all states of its backup. */
-
 import { join } from 'node:path'
 import { stat } from '@cairn/blocks'
 import { splitOwner } from '@cairn/client/internal'

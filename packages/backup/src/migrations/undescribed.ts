@@ -2,7 +2,6 @@
  * What is known of the states that Cairn versions up to 0.6.0 saved, which have no description. Those
  * versions kept a few facts in the record of the backup's name. Each fact only ever makes Cairn more careful.
  */
-
 import { resolve } from 'node:path'
 import { type GetBlock, resolvePath } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'

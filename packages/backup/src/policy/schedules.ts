@@ -4,7 +4,6 @@
  * The node also writes `ID.schedule` for a browser with local authority.
  * Times are wall-clock times, because they must survive reboots and include sleep.
  */
-
 import { createHash } from 'node:crypto'
 import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'

@@ -2,7 +2,6 @@
  * Recovery of a network: forced reconfiguration of the names that have lost their quorum for good, and then
  * the search for the data that was lost with it. A name that fails does not stop the others.
  */
-
 import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
 import { CairnError, fromRefName } from '@cairn/core'
 import { undefinedOn } from '../api/errors.ts'

@@ -1,5 +1,4 @@
 /** The voters of a name that is to be recovered, and the forced recovery that bypasses them. */
-
 import type { Client, PeerInfo, Ref } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import { undefinedOn } from '../api/errors.ts'

@@ -1,5 +1,4 @@
 /** The target of a browser's restore: its default, its parts, the files that it overwrites, and its limit. */
-
 import { lstat, realpath } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'

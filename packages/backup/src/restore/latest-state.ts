@@ -2,7 +2,6 @@
  * Choice of the state that `cairn restore NAME` restores. A backup without a quorum saves its state and
  * leaves the name behind, so the states decide. They are pins, which any machine of their owner can list.
  */
-
 import type { Client, Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'
 import { backupReportOf, CairnError, operand, safe } from '@cairn/core'

@@ -2,7 +2,6 @@
  * The checks of this machine's clock before a backup and before a removal. A state's date decides when
  * retention removes it.
  */
-
 import { CairnError, clockFault, durationText } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { undefinedOn } from '../api/errors.ts'

@@ -1,5 +1,4 @@
 /** Listings of backups, and of the states of one. */
-
 import { dirname, join } from 'node:path'
 import type { Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'

@@ -1,5 +1,4 @@
 /** The late update of a name, after a run without a quorum has saved its state. */
-
 import { labelOfTitle } from '@cairn/blocks'
 import { putFacts } from '@cairn/client/internal'
 import { safe } from '@cairn/core'

@@ -1,5 +1,4 @@
 /** Correction of the dates that a wrong clock gave to states. Retention is paused until then. */
-
 import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isMisdated } from '../policy/retention.ts'

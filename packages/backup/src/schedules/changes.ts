@@ -1,5 +1,4 @@
 /** The schedules that commands save and remove, with a preview of what their runs will leave out. */
-
 import { CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'

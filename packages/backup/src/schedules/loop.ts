@@ -2,7 +2,6 @@
  * The scheduler's loop. It polls the schedules, so it catches up after a reboot or sleep, and runs one
  * backup at a time. A schedule that is damaged, fails or hangs does not stop the others.
  */
-
 import { createLru, safe, safeProse } from '@cairn/core'
 import {
   isDue,

@@ -2,7 +2,6 @@
  * The schedules that a browser saves. The arguments of a run are built here from checked fields, and a
  * schedule's commands are only copied from its file, so no request can set one.
  */
-
 import { CairnError, toRefName } from '@cairn/core'
 import { exclusionArguments } from '../files/folder-exclusions.ts'
 import { checkedSources, checkNotEmpty } from '../files/source-checks.ts'

@@ -1,5 +1,4 @@
 /** One scheduled backup: its outcome, the ping, and the monthly test restore. */
-
 import { safe, safeProse } from '@cairn/core'
 import { isSampleDue, pathsOf, type Runs, type Schedule, writeRecord } from '../policy/schedules.ts'
 import { isSettingArg } from '../policy/settings.ts'

@@ -1,5 +1,4 @@
 /** The scheduler of a running node: its loop, and a browser's view and changes of the schedules. */
-
 import type { Context } from '../api/context.ts'
 import {
   isOverdue,

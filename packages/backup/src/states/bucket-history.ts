@@ -1,5 +1,4 @@
 /** `BUCKET@TIME`: a versioned bucket as it was at a time, written as in backup states or in ISO 8601. */
-
 import { bucketAt, type GetBlock, type parseCid } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { CairnError, operand, safe } from '@cairn/core'

@@ -1,5 +1,4 @@
 /** The descriptions of a backup's states, from this machine's cache or from the nodes. */
-
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { descriptionCache } from '../caches/description-cache.ts'

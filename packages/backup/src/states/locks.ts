@@ -2,7 +2,6 @@
  * Locked states. Among friends the other machines retain about one state a day for 14 days, whatever the
  * owner's keys request. States are matched by their roots, because a title can be corrected.
  */
-
 import type { Client } from '@cairn/client'
 import { CairnError, isUnreadable, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'

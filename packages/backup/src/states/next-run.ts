@@ -1,5 +1,4 @@
 /** The file selection of a backup's next run: its exclusions, and an estimate of what it would read. */
-
 import { realpath } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Context } from '../api/context.ts'

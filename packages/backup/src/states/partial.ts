@@ -3,7 +3,6 @@
  * the run has got. It is no pin and has no date, so neither retention nor a restore takes it for a state of
  * the backup. A name, unlike a pin, claims only what each update adds.
  */
-
 import type { Client, Ref } from '@cairn/client'
 import { CairnError, fieldOf, omitUndefined, operand, safe, withFields } from '@cairn/core'
 import type { Context } from '../api/context.ts'

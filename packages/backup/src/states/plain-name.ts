@@ -3,7 +3,6 @@
  * encrypted name may use the same name in plain text. Once the encrypted name is gone, the spelling resolves
  * to that person's name, and a run would apply its retention to that person's states.
  */
-
 import { resolve } from 'node:path'
 import { HIDDEN_PREFIX, hideName } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'

@@ -3,7 +3,6 @@
  * committed with the root, so every machine finds it. The part with file names is encrypted if the backup is.
  * What a state has and lacks is in its own description. The format is in docs/internals/on-disk-format.md.
  */
-
 import { sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_RECORD, openBackupRecord } from '@cairn/client/internal'

@@ -2,7 +2,6 @@
  * The names that a command keeps beside a backup until it has finished, such as `NAME@partial`. A key in its
  * metadata distinguishes each from a user's name with that spelling.
  */
-
 import type { Client, Ref } from '@cairn/client'
 import { writerOf } from '@cairn/client/internal'
 import { CairnError } from '@cairn/core'

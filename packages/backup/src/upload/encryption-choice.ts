@@ -3,7 +3,6 @@
  * kind of network. In a private network, a new backup is encrypted if the user has noted the recovery phrase.
  * A name with encrypted content is never downgraded without `--no-encrypt`.
  */
-
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import { isNameEncrypted } from '@cairn/client/internal'
 import { BACKUP_SETTINGS, backupReportOf, CairnError, isPersonal, safe } from '@cairn/core'

@@ -1,5 +1,4 @@
 /** `cairn put`: the upload of one path that is no backup, and its CID without an upload. */
-
 import { createCdc, fileBlocks, treeBlocks } from '@cairn/blocks'
 import { walkPath } from '@cairn/blocks/fs'
 import { omitUndefined } from '@cairn/core'

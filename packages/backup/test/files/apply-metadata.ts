@@ -1,5 +1,4 @@
 /** The record of links, owners and attributes cannot reach outside the target. */
-
 import { mkdir, readFile, stat, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'uvu'

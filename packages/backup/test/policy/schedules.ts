@@ -1,5 +1,4 @@
 /** The rules for due and overdue backups, and the alert for an overdue one. */
-
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { scheduleProblems } from '../../src/policy/problems.ts'

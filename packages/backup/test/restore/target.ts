@@ -1,5 +1,4 @@
 /** The path that a download writes. */
-
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 /** The title of a new state. */
-
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { nextStateMs, titleAt } from '../../src/states/states.ts'

@@ -1,5 +1,4 @@
 /** A browser's restores. Each is `cairn restore --wait` in a child process, and outlasts the page. */
-
 import { randomUUID } from 'node:crypto'
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'

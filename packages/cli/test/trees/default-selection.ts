@@ -1,6 +1,5 @@
 /** What a backup stores without options, and what it goes on leaving out. */
 // limit: 180 s
-
 import { chown, link, mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '@cairn/client'

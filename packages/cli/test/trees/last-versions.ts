@@ -1,6 +1,5 @@
 /** What a backup cannot read keeps its last version, so retention never removes the only copy. */
 // limit: 300 s
-
 import fs from 'node:fs'
 import {
   mkdir,

@@ -1,6 +1,5 @@
 /** A put or backup never stores Cairn's keys or blocks, and names the earlier states that contain a key. */
 // limit: 120 s
-
 import { link, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { createClient } from '@cairn/client'
