@@ -30,7 +30,11 @@ export function layRoot(program: string, root: string): void {
   if (libc === undefined) throw new Error(`${program} does not link to glibc`)
   const resolvers = RESOLVERS.map((name) => join(dirname(libc), name)).filter((path) => existsSync(path))
   const libraries = [program, ...addons, ...resolvers].flatMap(librariesOf)
-  for (const path of new Set([...resolvers, ...libraries])) copy(path, join(root, path))
+  // Without this machine's `ld.so.cache`, the loader searches only the standard folders, such as libc's.
+  for (const path of new Set([...resolvers, ...libraries])) {
+    const isLoader = basename(path).startsWith('ld-')
+    copy(path, join(root, isLoader ? dirname(path) : dirname(libc), basename(path)))
+  }
   mkdirSync(join(root, 'etc'), { recursive: true })
   // By default, older versions of glibc ask DNS first, and then ignore /etc/hosts.
   writeFileSync(join(root, 'etc', 'nsswitch.conf'), 'hosts: files dns\n')
