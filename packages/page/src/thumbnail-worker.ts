@@ -17,29 +17,28 @@ import { squareOf, THUMBNAIL_QUALITY } from './text/thumbnail.ts'
 /** Decoding takes about eight bytes for each pixel. Phones save up to 24.5 million by default. */
 const PIXELS_MAX = 25_000_000
 
-interface Codec {
+interface Decoder {
   wasm: Uint8Array<ArrayBuffer>
-  /** The libraries accept a compiled module, although not all of their declarations say so. */
-  init(module: never): Promise<unknown>
+  init(module: WebAssembly.Module): Promise<void>
+  decode(file: ArrayBuffer): Promise<Parameters<typeof squareOf>[0]>
 }
 
-const DECODERS: Record<string, Codec & { decode(file: ArrayBuffer): Promise<ImageData> }> = {
-  jpg: { wasm: jpegDecoder, init: initJpeg, decode: decodeJpeg },
-  png: { wasm: pngDecoder, init: initPng, decode: decodePng },
-  webp: { wasm: webpDecoder, init: initWebp, decode: decodeWebp }
+const DECODERS: Record<string, Decoder> = {
+  jpg: { wasm: jpegDecoder, init: (module) => initJpeg({ module }), decode: decodeJpeg },
+  png: { wasm: pngDecoder, init: (module) => initPng({ module }), decode: decodePng },
+  // This library accepts a compiled module, although its declarations do not say so.
+  webp: { wasm: webpDecoder, init: (module) => initWebp(module as never), decode: decodeWebp }
 }
-
-const load = ({ wasm, init }: Codec) => init(new WebAssembly.Module(wasm) as never)
 
 async function thumbnailOf(file: ArrayBuffer): Promise<ArrayBuffer> {
   const { type = '', width = 0, height = 0, orientation } = imageMeta(new Uint8Array(file))
   const decoder = DECODERS[type]
   if (decoder === undefined) throw new Error('it is not a JPEG, PNG or WebP image')
   if (width * height > PIXELS_MAX) throw new Error(`it has more than ${PIXELS_MAX} pixels`)
-  await load(decoder)
-  await load({ wasm: jpegEncoder, init: initEncoder })
+  await decoder.init(new WebAssembly.Module(decoder.wasm))
+  await initEncoder({ module: new WebAssembly.Module(jpegEncoder) })
   const square = squareOf(await decoder.decode(file), orientation)
-  return await encodeJpeg(square as ImageData, { quality: THUMBNAIL_QUALITY })
+  return await encodeJpeg(square, { quality: THUMBNAIL_QUALITY })
 }
 
 thumbnailOf(workerData).then(
