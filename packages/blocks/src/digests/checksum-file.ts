@@ -3,8 +3,9 @@
  * and `Get-FileHash` as a table, list or CSV.
  */
 import { CairnError } from '@cairn/core'
-import { parseSum, type Sum } from './checksum-line.ts'
+import type { Sum } from './checksum-line.ts'
 import { DIGESTS, type DigestName, digestNamed, digestOfLength } from './digests.ts'
+import { parseSum } from './parse-sum.ts'
 
 /** `SHA256 hash of a.txt:`, with the digest on the next line. Old versions put spaces into it. */
 const CERTUTIL = /^(md5|sha-?\d+)[ -]hash \S+ (?:file )?(.+?) ?:$/i

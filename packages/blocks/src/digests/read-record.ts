@@ -2,7 +2,8 @@
 import type { CID } from 'multiformats/cid'
 import { parseCid } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
-import { parseSum, type Sum } from './checksum-line.ts'
+import type { Sum } from './checksum-line.ts'
+import { parseSum } from './parse-sum.ts'
 import { type Digested, RECORD_HEADER } from './record.ts'
 
 /** Line length limit, far above a fully escaped path of 4,096 bytes. */

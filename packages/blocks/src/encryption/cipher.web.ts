@@ -52,7 +52,7 @@ async function decryptBytes(box: Box, ciphertext: Uint8Array): Promise<Uint8Arra
 
 /** The JavaScript fallback, loaded lazily. */
 async function fallbackCipher({ key, nonce, aad }: Box) {
-  const { gcm } = await import('@noble/ciphers/aes.js')
+  const { gcm } = await import('./gcm-fallback.ts')
   return gcm(key, nonce, aad)
 }
 
