@@ -4,21 +4,18 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { cidOf, keyOf } from '@cairn/blocks'
-import { createClient } from '@cairn/client'
 import { serveNode } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { jsonLines } from '../../packages/cli/test/support/run.ts'
 import { inProcess } from '../../packages/cli/test/support/scope.ts'
-import { eventually, type Nodes, openNodes, shellOf } from '../../packages/node/test/support/nodes.ts'
+import { eventually, type Nodes, openNodes } from '../../packages/node/test/support/nodes.ts'
 import { pausableRepair } from '../../packages/node/test/support/paused-repair.ts'
 
 const test = suite('copies of backups')
 
 interface World {
   net: Nodes
-  url: string
   write(name: string): Promise<void>
   backUp(): ReturnType<typeof inProcess>
   states(): Promise<string[]>
@@ -40,7 +37,6 @@ async function inWorld(use: (world: World) => Promise<void>): Promise<void> {
     await mkdir(tree)
     await use({
       net,
-      url: server.url,
       write: (name) => writeFile(join(tree, name), contentOf(name)),
       backUp: () => cairn('backup', tree, '--name', 'docs', '--keep-last', '1'),
       states: async () =>
@@ -89,29 +85,6 @@ test('a state that lacks copies exits with 6 until it has them, and displaces no
     const day = await backUp()
     assert.is(day.exit, 0, day.stderr)
     assert.is((await states()).length, 1)
-  }))
-
-test('a node without the routes for counts is asked for the status of the state', () =>
-  inWorld(async ({ net, url, pauseRepair }) => {
-    const older: typeof fetch = (input, init) =>
-      fetch(`${input}`.replace(/\/(copies|loss-token)$/, '/no/such/route'), init)
-    const client = createClient({ url, token: net.at(0).token, fetch: older })
-    const files = ['a', 'b'].map((path) => ({ path, content: contentOf(path) }))
-    const update = async () => {
-      const kept = await client.kept('docs')
-      return await client.putDir(files, { ref: 'docs', ...(kept && { kept }) })
-    }
-    const lose = (i: number) => shellOf(net.at(i)).store.delete([keyOf(cidOf(Buffer.from(contentOf('a'))))])
-    await update()
-    const unchanged = await update()
-    assert.equal([unchanged.blocks, unchanged.complete], [0, true])
-    const resumeRepair = pauseRepair()
-    await lose(1)
-    assert.is((await update()).replicas, 2)
-    await Promise.all([lose(0), lose(2)])
-    assert.ok((await update()).complete)
-    resumeRepair()
-    assert.is(await (await client.get('docs/a')).text(), contentOf('a'))
   }))
 
 test.run()

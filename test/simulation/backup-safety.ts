@@ -164,6 +164,7 @@ test('a node that stops on a slow line saves a partial state', () =>
     await ann.cairn('backup schedule /docs --name docs --every 1d')
     await sim.sleep(5 * MINUTE)
     await ann.shutDown()
+    ann.writeFiles('/docs', {}) // or the next run would finish, and remove the partial state
     await ann.start('start')
     await untilConnected(sim, sim.hosts)
     await ann.cairn('ls docs@partial')
