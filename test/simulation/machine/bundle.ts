@@ -2,14 +2,15 @@
  * The shipped sources and their libraries, compiled into one function whose parameters shadow Node's
  * globals. Each call is a fresh instance with module state of its own. No real global is patched.
  */
-import { readFileSync, writeFileSync } from 'node:fs'
+import { hash } from 'node:crypto'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { compileFunction } from 'node:vm'
 import type * as client from '@cairn/client'
 import type { CairnNode, NodeOptions } from '@cairn/node'
-import { build, type Plugin } from 'esbuild'
+import { type BuildOptions, type BuildResult, build, type Plugin, stop } from 'esbuild'
 import { MAIN_PATH } from './machine.ts'
 import { SIMULATED_PACKAGES } from './modules.ts'
 import { tuneV8 } from './v8-flags.ts'
@@ -40,11 +41,17 @@ const seams: Plugin = {
   name: 'seams',
   setup({ onResolve, onLoad }) {
     // The web UI is left out: it runs in a browser.
-    onResolve({ filter: /^(?:node:|#built$|[a-z_/-]+$)/ }, ({ path, namespace }) => {
+    onResolve({ filter: /^(?:node:|#built$|[a-z_/-]+$)/ }, ({ path, namespace, kind }) => {
       if (namespace === 'seam') return { path, external: true }
       const isSeam = isBuiltin(path) || SIMULATED_PACKAGES.includes(path) || path === '#built'
-      return isSeam ? { path, namespace: 'seam' } : undefined
+      if (!isSeam) return undefined
+      const isImported = kind === 'import-statement' && namespace !== 'imported-seam'
+      return { path, namespace: isImported ? 'imported-seam' : 'seam' }
     })
+    // Otherwise each file that imports a seam copies all its exports, in every simulated process.
+    onLoad({ filter: /^/, namespace: 'imported-seam' }, ({ path }) => ({
+      contents: `export * from '${path}'; export { default } from '${path}'`
+    }))
     onLoad({ filter: /^/, namespace: 'seam' }, ({ path }) => ({
       contents:
         path === '#built' ? 'exports.builtPage = async () => []' : `module.exports = require('${path}')`
@@ -92,11 +99,20 @@ function coverageFileOfProgram(): string | undefined {
   return samples === undefined ? undefined : join(samples, '..', 'simulated-cairn.js')
 }
 
-/** The program, with these edits of its sources. */
-export async function compile(edits: readonly Edit[] = []): Promise<Program> {
-  tuneV8()
-  const coverageFile = edits.length === 0 ? coverageFileOfProgram() : undefined
-  const { outputFiles } = await build({
+let builds = 0
+
+/** Ends esbuild's process after the last build, because the test runner reuses no worker that has a child. */
+async function buildAndStop(options: BuildOptions): Promise<BuildResult> {
+  builds++
+  try {
+    return await build(options)
+  } finally {
+    if (--builds === 0) await stop()
+  }
+}
+
+async function bundle(edits: readonly Edit[], coverageFile?: string): Promise<string> {
+  const { outputFiles = [] } = await buildAndStop({
     ...(coverageFile && { outfile: coverageFile, sourcemap: 'inline', treeShaking: false }),
     banner: { js: "'use strict';" },
     stdin: { contents: ENTRY, resolveDir: ROOT },
@@ -115,7 +131,26 @@ export async function compile(edits: readonly Edit[] = []): Promise<Program> {
       'import.meta.resolve': 'require.resolve'
     }
   })
-  const source = outputFiles[0]?.text ?? ''
+  return outputFiles[0]?.text ?? ''
+}
+
+/** Bundling takes two CPU seconds, so the processes of a test run share the result. */
+async function bundleOnce(edits: readonly Edit[]): Promise<string> {
+  const { TEST_RUN_FOLDER: shared } = process.env
+  if (shared === undefined) return await bundle(edits)
+  const path = join(shared, `simulated-${hash('sha256', JSON.stringify(edits))}.js`)
+  if (!existsSync(path)) {
+    writeFileSync(`${path}.${process.pid}`, await bundle(edits))
+    renameSync(`${path}.${process.pid}`, path)
+  }
+  return readFileSync(path, 'utf8')
+}
+
+/** The program, with these edits of its sources. */
+export async function compile(edits: readonly Edit[] = []): Promise<Program> {
+  tuneV8()
+  const coverageFile = edits.length === 0 ? coverageFileOfProgram() : undefined
+  const source = await (coverageFile === undefined ? bundleOnce(edits) : bundle(edits, coverageFile))
   if (coverageFile !== undefined) writeFileSync(coverageFile, source)
   const filename = coverageFile === undefined ? 'simulated-cairn.js' : pathToFileURL(coverageFile).href
   const run = compileFunction(source, ['entryPoints', ...GLOBALS], { filename })
