@@ -5,10 +5,10 @@
  */
 import type { TestFile } from './find.ts'
 
-/** Directories whose files share processes. */
-const SHARING = /^(?:packages\/\w+|test(?:\/client|\/structure)?)\//
+/** Directories whose files share processes. Simulations share only with each other, as they tune V8. */
+const SHARING = /^(?:packages\/\w+|test(?:\/client|\/simulation|\/structure)?)\//
 /** Files in a batch. Larger batches would leave a core idle at the end of a run. */
-const BATCH_FILES_MAX = { quick: 40, long: 8, endToEnd: 3 }
+const BATCH_FILES_MAX = { quick: 40, long: 8, simulated: 5, endToEnd: 3 }
 
 export type Choice = 'quick' | 'rest' | 'all' | 'release'
 
@@ -26,10 +26,15 @@ export function batched(files: readonly TestFile[]): TestFile[][] {
     return ownProcess || exclusive || directory === undefined ? path : `${directory} ${quick}`
   })
   const batches = [...groups].flatMap(([key, group]) => {
-    const kind = group[0]?.quick ? 'quick' : key.startsWith('test/ ') ? 'endToEnd' : 'long'
-    const count = Math.ceil(group.length / BATCH_FILES_MAX[kind])
+    const count = Math.ceil(group.length / BATCH_FILES_MAX[kindOf(key, group)])
     return [...Map.groupBy(group, (_, i) => Math.floor((i * count) / group.length)).values()]
   })
   const limitOf = (batch: TestFile[]) => batch.reduce((sum, { limitMs }) => sum + limitMs, 0)
   return batches.sort((a, b) => limitOf(b) - limitOf(a))
+}
+
+function kindOf(key: string, [first]: readonly TestFile[]): keyof typeof BATCH_FILES_MAX {
+  if (first?.quick) return 'quick'
+  if (key.startsWith('test/simulation/')) return 'simulated'
+  return key.startsWith('test/ ') ? 'endToEnd' : 'long'
 }

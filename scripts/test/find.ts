@@ -15,6 +15,8 @@ const HEAD_CHARS = 2_000
 const SEARCHED = ['packages/*/test/**/*.ts', 'test/**/*.ts']
 const NEVER_SEARCHED = ['**/node_modules/**', '**/fixtures/**', '**/dist/**']
 const UNTIMED = /^(?:packages\/(?:core|simulator)|test\/model)\//
+/** Scenarios run in virtual time. The campaigns, which have their own processes, are too long to wait. */
+const SIMULATED = 'test/simulation/'
 
 export interface TestFile {
   /** Relative to the root, with forward slashes. */
@@ -71,7 +73,7 @@ export function describe(root: string, path: string): TestFile {
     limitMs: seconds * 1_000,
     quick: declared === undefined,
     exclusive: path.startsWith('test/') && !declares('beside others'),
-    untimed: UNTIMED.test(path),
+    untimed: UNTIMED.test(path) || (path.startsWith(SIMULATED) && !declares('own process')),
     ownProcess: declares('own process') || declares('own network'),
     ownNetwork: declares('own network'),
     campaign: declares('campaign'),

@@ -103,6 +103,13 @@ runner('a file that declares its own process is alone in its batch', () => {
   assert.equal([...new Set(own.map(({ length }) => length))], [1])
 })
 
+runner('simulated scenarios share processes only with each other, and pass at any speed', () => {
+  const isSimulated = ({ path }: { path: string }) => path.startsWith('test/simulation/')
+  const shared = batched(findTests(root)).filter((batch) => batch.length > 1 && batch.some(isSimulated))
+  assert.ok(shared.length > 0)
+  assert.ok(shared.flat().every((file) => isSimulated(file) && file.untimed))
+})
+
 runner('a run names its Node, and CI refuses any but the pinned one', async () => {
   const other = "data:text/javascript,Object.defineProperty(process.versions, 'node', { value: '27.0.0' })"
   const args = [...process.execArgv, '--import', other, 'scripts/test.ts', 'test/base/codec.ts']

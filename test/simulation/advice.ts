@@ -1,5 +1,4 @@
 // limit: 600 s
-// own process
 // beside others
 /**
  * A user with a data directory of their own follows the main hints, and runs each advised command as printed.

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** What counts as the success of a scheduled backup, and what an unfinished one retains. */
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** The log of a name's claimed roots overflows into backlog files, here after two roots. */
 import { test } from 'uvu'

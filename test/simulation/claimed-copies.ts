@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** A copy counts only if a claim of its owner protects it, and an old tombstone hides no new claim. */
 import type { NodeStatus } from '@cairn/client'

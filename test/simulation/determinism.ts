@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** A seed determines every message and every byte on the disks, whatever ran before it in the process. */
 import { suite } from 'uvu'

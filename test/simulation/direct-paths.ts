@@ -1,5 +1,4 @@
 // limit: 600 s
-// own process
 // beside others
 /** Homes punch their routers, and then need no relay. */
 import type { PeerInfo } from '@cairn/client'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** In a public network, a pin that was made at night has two voters. It expires although one is lost. */
 import { suite } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Names and pins whose first record is proposed but not committed, because a voter's disk is full. */
 import { suite } from 'uvu'

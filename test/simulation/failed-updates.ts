@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Updates that only their own node has stored, because it was cut off. */
 import { test } from 'uvu'

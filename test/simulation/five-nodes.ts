@@ -1,5 +1,4 @@
 // limit: 600 s
-// own process
 // beside others
 /** Five nodes with three replicas, under faults of clocks, of a disk, and of two machines. */
 import type { NodeStatus } from '@cairn/client'

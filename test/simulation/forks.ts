@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** A node has worked alone while it was cut off, and meets the others again. Random runs found each. */
 import { keyOf } from '@cairn/blocks'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** File systems that other programs have filled, so that a node cannot even write a vote. */
 import { suite } from 'uvu'

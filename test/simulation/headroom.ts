@@ -1,5 +1,4 @@
 // limit: 400 s
-// own process
 // beside others
 /** Disks that are mostly full: repair leaves space for new data, and the space comes back by itself. */
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 120 s
-// own process
 // beside others
 /** The lifetime of the invites that `cairn invite` prints. */
 import { suite } from 'uvu'

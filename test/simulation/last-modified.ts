@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Whatever brings back earlier content, a reader that remembers Last-Modified sees the change. */
 import { test } from 'uvu'

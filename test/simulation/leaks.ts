@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Deleted data is freed, whatever has happened to the node that claimed it. Random runs found each. */
 import { suite } from 'uvu'

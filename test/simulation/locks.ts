@@ -1,5 +1,4 @@
 // limit: 600 s
-// own process
 // beside others
 /**
  * Locked states among friends: a thief who modifies a stolen node, wrong clocks, lost and sleeping holders.

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** A node is lost with the only copy of the latest state of a backup. Random runs found each. */
 import { suite } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** A put over a state that has lost some of its blocks. */
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 600 s
-// own process
 // beside others
 /** Two homes lose their only relay for good, and follow the manual. */
 import type { NodeStatus } from '@cairn/client'

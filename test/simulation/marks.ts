@@ -1,5 +1,4 @@
 // limit: 400 s
-// own process
 // beside others
 /**
  * The mark: it saves what wrong claims would delete, waits where it cannot see, and runs only for garbage.

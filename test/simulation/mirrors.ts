@@ -1,5 +1,4 @@
 // limit: 600 s
-// own process
 // beside others
 /** A mirror outlives all other nodes, and is promoted: within its network, or into a new one. */
 import { suite } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 400 s
-// own process
 // beside others
 /** Nodes whose collector miscounts, as that of 0.5.0 did: the alarm, and the repair after their upgrade. */
 import { test } from 'uvu'
@@ -40,6 +39,7 @@ const EARLIER_RELEASE: readonly Edit[] = [
   }
 ]
 let earlierRelease: Promise<Program> | undefined
+const miscounting = await compile([MISCOUNTING, OTHER_MESSAGE, WITHOUT_MARK])
 
 /** Three friends. `upgrade` switches their machines off for a day, and installs the shipped program. */
 function amongFriends(
@@ -117,7 +117,7 @@ test('an impossible count has the released blocks claimed again', async () => {
     assert.is(await copiesAfterCollection(sim, files), 3)
     await a.cairn('fsck')
   }
-  await simulate(SEED, scenario, await compile([MISCOUNTING, OTHER_MESSAGE, WITHOUT_MARK]))
+  await simulate(SEED, scenario, miscounting)
 })
 
 test(
@@ -216,7 +216,7 @@ test('status names a lost folder of a name that has become a bucket', async () =
     const { stdout } = await a.cairn('status docs', { exit: 7 })
     assert.equal(stdout.match(/(?<=^ {2}lost +)\S.*/gm), ['docs/videos/trip'])
   }
-  await simulate(SEED, scenario, await compile([MISCOUNTING, OTHER_MESSAGE, WITHOUT_MARK]))
+  await simulate(SEED, scenario, miscounting)
 })
 
 test.run()

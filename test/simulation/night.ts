@@ -1,5 +1,4 @@
 // limit: 600 s
-// own process
 // beside others
 /** The manual's three homes and a relay, in a night in which two homes are switched off. */
 import { suite } from 'uvu'

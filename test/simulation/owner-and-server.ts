@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Among friends, the owner's machine and the server suffice to back up and restore. */
 import { createHash } from 'node:crypto'

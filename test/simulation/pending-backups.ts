@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Backups that are made while their name has no quorum. */
 import { suite } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** `cairn pin add` of content that so far only a backup state retains. */
 import { test } from 'uvu'

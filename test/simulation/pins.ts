@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /**
  * Pins under faults. They need no quorum, so a partition can fork them, and a lost node can take theirs

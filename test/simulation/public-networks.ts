@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Nodes of a public network that were away, cut off or replaced. Random runs found each. */
 import { suite } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Quotas among friends while the placement changes, and the retry of an upload that did not fit. */
 import type { NodeStatus } from '@cairn/client'

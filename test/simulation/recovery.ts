@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** The way back to HEALTHY after a node was lost or has been away. Random runs found each. */
 import { keyOf } from '@cairn/blocks'

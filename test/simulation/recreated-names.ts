@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /**
  * What a name leaves behind when it is removed, expires or becomes encrypted. `everyday-use.ts` draws more.

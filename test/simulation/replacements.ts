@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** A new machine takes over from a laptop among friends, which it has never met. */
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /**
  * Sequences of commands and faults after which every retained block must still have its claim. Each is

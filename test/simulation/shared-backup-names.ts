@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Two machines that use one name for their backups. */
 import { suite } from 'uvu'

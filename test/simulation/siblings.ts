@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Several machines of one person, in a network of friends. */
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 400 s
-// own process
 // beside others
 /** A node that is switched off keeps its place, and the copies that it has confirmed count. */
 import type { NodeStatus } from '@cairn/client'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Reads and restores of data whose holders are asleep, and are never online together. */
 import { test } from 'uvu'

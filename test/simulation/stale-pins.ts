@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Puts and backups of content whose pin was removed on the other side of a partition. */
 import { suite } from 'uvu'

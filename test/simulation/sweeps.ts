@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** The sweep frees what faulty releases have left claimed, without any command. */
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Tombstones expire among friends, so the work of a day does not grow with the number of earlier backups. */
 import { test } from 'uvu'

@@ -1,5 +1,4 @@
 // limit: 300 s
-// own process
 // beside others
 /** Among friends, the owner's node backs up while all holders of a folder block are asleep. */
 import { test } from 'uvu'

@@ -5,6 +5,7 @@
  * again.
  */
 import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
 
 const FLAGS = ['--no-flush-bytecode', '--heap-growing-percent=400']
 /** Older versions of V8 reject these. */
@@ -16,4 +17,16 @@ const FLAGS_OF_NODE_26 = [
 export function tuneV8(): void {
   const isRecent = Number.parseInt(process.versions.node, 10) >= 26
   for (const flag of [...FLAGS, ...(isRecent ? FLAGS_OF_NODE_26 : [])]) setFlagsFromString(flag)
+}
+
+let gc: (() => void) | undefined
+
+/**
+ * V8 lets the heap grow to five times what survived its last collection. Between two scenarios little
+ * survives, so a collection then is cheap, and keeps a process that plays many of them small.
+ */
+export function collectGarbage(): void {
+  setFlagsFromString('--expose-gc')
+  gc ??= runInNewContext('gc') as () => void
+  gc()
 }

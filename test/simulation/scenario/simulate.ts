@@ -10,6 +10,7 @@ import {
   type World
 } from '../machine/machine.ts'
 import { createRandom, type Random } from '../machine/random.ts'
+import { collectGarbage } from '../machine/v8-flags.ts'
 import { Host } from './host.ts'
 
 export const SECOND = 1_000
@@ -124,6 +125,7 @@ export async function simulate<T>(
   program?: Program
 ): Promise<T> {
   const sim = new Simulation(seed, program ?? (await shippedProgram()))
+  collectGarbage()
   failWhenStuck(sim)
   try {
     return await sim.world.scheduler.run(() => scenario(sim))
