@@ -18,6 +18,7 @@ import {
 import { constants, setPriority, tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
 import { measureCpu } from './cpu-time.ts'
 import type { TestFile } from './find.ts'
 import { isWorking, killAll, type Left, networkNamespaces, type Owner, processesOf } from './leaks.ts'
@@ -67,6 +68,8 @@ const FOR_TESTS = /^CAIRN_(?:RELEASE|SEEDS?|ROUNDS|PLACES|UPDATES|AUDITS|LIARS|P
 const WORKER = 'scripts/test/worker.ts'
 /** Seeds the property tests. It is in core, where fast-check can be imported. */
 const SEEDED = 'packages/core/test/seeded.ts'
+/** Every worker loads it, and so does every child process of a test of the web UI. */
+const SHARED_PAGE = 'scripts/test/shared-page.mjs'
 /** Number of trailing characters of a file's output that are kept. */
 const OUTPUT_CHARS_MAX = 1_000_000
 
@@ -134,7 +137,10 @@ function assignmentOf(file: TestFile, { node, root }: RunOptions, tmp: string): 
   env.CAIRN_HOME = join(tmp, 'no-home-was-given') // never the user's data directory
   const path = join(root, file.path)
   const draws = /^import .* from 'fast-check'$/m.test(readFileSync(path, 'utf8'))
-  return { path, preloads: draws ? [join(root, SEEDED)] : [], env }
+  const sharedPage = join(root, SHARED_PAGE)
+  if (file.path.startsWith('test/web/'))
+    env.NODE_OPTIONS = `${env.NODE_OPTIONS ?? ''} --import=${pathToFileURL(sharedPage)}`
+  return { path, preloads: draws ? [sharedPage, join(root, SEEDED)] : [sharedPage], env }
 }
 
 function startWorker(file: TestFile, { node, root, background }: RunOptions, env: NodeJS.ProcessEnv): Worker {

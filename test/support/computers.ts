@@ -64,7 +64,7 @@ async function createComputer(root: string, name: string, children: ChildProcess
     HOME: folder,
     XDG_DATA_HOME: '',
     PATH: `${root}${delimiter}${process.env.PATH}`,
-    NODE_OPTIONS: `--import=${new URL('desktop-session.mjs', import.meta.url)}`
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${new URL('desktop-session.mjs', import.meta.url)}`
   }
   return {
     folder,
