@@ -80,8 +80,11 @@ export async function inBrowser(
 
 /** Accessibility violations found by axe. */
 export async function violationsOf(page: Page): Promise<string[]> {
-  await page.evaluate(`(() => { ${axe.source} })()`)
-  const { violations } = (await page.evaluate('axe.run()')) as axe.AxeResults
+  if (await page.evaluate("typeof axe === 'undefined'")) await page.evaluate(`(() => { ${axe.source} })()`)
+  // All rules run. The option only omits the description of each element that has passed.
+  const violations = (await page.evaluate(
+    "axe.run({ resultTypes: ['violations'] }).then(({ violations }) => violations)"
+  )) as axe.Result[]
   return violations.flatMap(({ id, nodes }) => nodes.map(({ html }) => `${id}: ${html}`))
 }
 
