@@ -41,10 +41,13 @@ const isOffline = (holders: Holders, peer: PeerId): boolean => !isPeerOnline(hol
 /**
  * Whether this node must claim the blocks of a name. While its owner is online, they are charged to the owner
  * alone. This node's own names count too, because an offline sibling may have written their latest state.
+ * Among friends no lease ends, so a sleeping sibling's claims suffice. Further ones would reach only the
+ * online holders, and the blocks would seem to lack copies.
  */
-export function needsRenewal({ self, siblings, holders }: SiblingContext, owner: PeerId): boolean {
-  if (owner === self) return siblings.some((peer) => isOffline(holders, peer))
-  return siblings.includes(owner) && isOffline(holders, owner)
+export function needsRenewal(context: SiblingContext, owner: PeerId): boolean {
+  const { self, siblings, holders, isAmongFriends = false } = context
+  const isAway = (peer: PeerId) => isOffline(holders, peer) && !(isAmongFriends && isAsleep(holders, peer))
+  return owner === self ? siblings.some(isAway) : siblings.includes(owner) && isAway(owner)
 }
 
 /** Whether this node must replace the offline voters of a name, which is otherwise left to its owner. */

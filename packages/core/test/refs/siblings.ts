@@ -22,6 +22,15 @@ siblings("a node claims its sibling's names, and its own, only while that siblin
   assert.ok(needsRenewal({ ...context, siblings: [peer(99)] }, peer(99)), 'one that this node never met')
 })
 
+siblings('among friends, a sibling that is only asleep needs no renewal', () => {
+  const context = contextOf()
+  context.holders.maySleep.add(SIBLING)
+  become(context.holders, 1, { state: 'dead' })
+  const renewed = (isAmongFriends: boolean) =>
+    [SELF, SIBLING].filter((owner) => needsRenewal({ ...context, isAmongFriends }, owner))
+  assert.equal([renewed(true), renewed(false)], [[], [SELF, SIBLING]])
+})
+
 siblings('a node replaces lost voters for an offline sibling, unless that would restart a lifetime', () => {
   const context = contextOf()
   const terms = { owner: SIBLING, electorate: [3, 4, 5].map(peer), replicas: 3, lifetimeMs: 0, metadata: [] }
