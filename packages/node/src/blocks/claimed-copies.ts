@@ -3,6 +3,7 @@
  * another person claims goes when that person removes it. Every count of a tree's copies comes from here.
  */
 import { type BlockKey, CairnError, type HeldClaim, type PeerId, sharedClaims } from '@cairn/core'
+import { isAmongFriends } from '../home/network.ts'
 import { type OwnKeysDeps, ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import { changeOf } from './claim-versions.ts'
@@ -19,8 +20,8 @@ export interface ClaimedCopies {
 
 /**
  * Online holders exchange their claims within seconds, so an online node is asked for them only if its
- * inventory lacks the user's. A block without a claimed copy counts with one online copy, if it has any,
- * because that can be claimed at once.
+ * inventory lacks the user's, or if friends keep no inventories. A block without a claimed copy counts with
+ * one online copy, if it has any, because that can be claimed at once.
  * @param stored for each block, the online nodes that have it
  * @param isOwn false for another person's blocks, whose copies all count
  */
@@ -30,8 +31,10 @@ export async function claimedCopies(
   { isOwn = true } = {}
 ): Promise<Map<BlockKey, ClaimedCopies>> {
   const listed = await shell.sleepers.listedCopies([...stored.keys()])
+  const mayLackClaim = (key: BlockKey, node: PeerId): boolean =>
+    listed.get(key)?.unclaimedOnline.includes(node) ?? isAmongFriends(shell.network)
   const doubtful = [...(isOwn ? stored : [])].flatMap(([key, nodes]) =>
-    nodes.filter((node) => listed.get(key)?.unclaimedOnline.includes(node)).map((node) => ({ key, node }))
+    nodes.filter((node) => mayLackClaim(key, node)).map((node) => ({ key, node }))
   )
   const unclaimedOn = new Map<PeerId, Set<BlockKey>>()
   const ask = async ([node, blocks]: [PeerId, { key: BlockKey }[]]) => {
@@ -51,11 +54,11 @@ export async function claimedCopies(
   return copies
 }
 
-/** Whether the user claims a block. Always false unless nodes sleep, because it then changes no count. */
+/** Whether the user claims a block. Always false where it changes no count. */
 export async function isOwnBlock(shell: ClaimedCopiesDeps, key: BlockKey, replicas: number) {
   const listed = (await shell.sleepers.listedCopies([key])).get(key)
-  if (listed === undefined) return false
-  const { claimedAsleep, online, unclaimedOnline } = listed
+  if (listed === undefined && !isAmongFriends(shell.network)) return false
+  const { claimedAsleep = [], online = [], unclaimedOnline = [] } = listed ?? {}
   if (claimedAsleep.length > 0 || online.some((node) => !unclaimedOnline.includes(node))) return true
   for await (const claims of knownClaims(shell, key, replicas)) if (hasOwnClaim(shell, claims)) return true
   return false
