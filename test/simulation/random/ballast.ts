@@ -84,7 +84,7 @@ export async function makeSpaceIfAdvised(run: Run, host: Host): Promise<void> {
   let isAdvised = false
   await sim.until(`${host.name} says HEALTHY, or asks for space`, async () => {
     const { verdict, reason } = await host.api<NodeStatus>('/v1/status')
-    isAdvised = reason.includes('is kept for new data') && reachesHeadroom(run)
+    isAdvised = reason.includes('once there is free space') && reachesHeadroom(run)
     return isAdvised || verdict === 'healthy'
   })
   if (!isAdvised) return
