@@ -27,9 +27,14 @@ import type { RefAccessDeps } from '../shell/names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { checkGroupRelease } from './claim-group-members.ts'
 import type { ReferenceIndexes } from './reference-indexes.ts'
+import { claimLocally, type LocalClaimsDeps } from './tree-claims.ts'
 import { uploadFor } from './trees.ts'
 
-type TombstonesDeps = LostBlocksDeps & AllPeersDeps & RefAccessDeps & Pick<Shell, 'uploads' | 'siblings'>
+type TombstonesDeps = LostBlocksDeps &
+  AllPeersDeps &
+  RefAccessDeps &
+  LocalClaimsDeps &
+  Pick<Shell, 'uploads' | 'siblings'>
 
 export interface TombstoneWriter {
   /**
@@ -102,7 +107,10 @@ function claimedBlocks(shell: TombstonesDeps, claims: TreeClaims): ClaimedBlocks
         const claim = { kind, id, sequence, live, by }
         // Graceful, or the next collection could ask a holder that lags, and walk the same trees again.
         const options = { replicas, ack: 'quorum', graceful: true, claim } as const
-        yield* promiseTask(shell.uploads.claim(uploadFor(claims), keys, options))
+        const { absent } = yield* promiseTask(shell.uploads.claim(uploadFor(claims), keys, options))
+        const blocks = absent.map((cid) => ({ cid }))
+        // Holders drop the tombstones of blocks that they lack, and this node may yet hand those off.
+        if (blocks.length > 0) yield* promiseTask(claimLocally(shell, claims, blocks, by))
       }
     }
   }

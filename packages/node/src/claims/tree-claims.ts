@@ -6,6 +6,7 @@ import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { makeClaims } from '../blocks/claim-versions.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import { getLocal } from '../blocks/local-read.ts'
+import type { Claimer } from '../home/claim-signer.ts'
 import type { DirectUploads } from '../shell/direct-uploads.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Added, Pending } from '../shell/uploads.ts'
@@ -121,20 +122,23 @@ export function batchWriter(
   }
 }
 
+export type LocalClaimsDeps = Parameters<typeof makeClaims>[0] & Pick<Shell, 'store' | 'changed' | 'during'>
+
 /**
- * Claims local blocks for a single-voter ref, whichever nodes are reachable. The holders later take them over
- * like any surplus replica. Returns the blocks that are not local.
+ * Stores claims or tombstones on local blocks, whichever nodes are reachable. The holders later take them
+ * over like any surplus replica. Returns the blocks that are not local.
  */
-async function claimLocally(
-  shell: TreeClaimsDeps,
-  holding: ClaimTerms,
-  blocks: readonly Pending[]
+export async function claimLocally(
+  shell: LocalClaimsDeps,
+  holding: Omit<ClaimTerms, 'alone'>,
+  blocks: readonly Pending[],
+  by?: Claimer
 ): Promise<Pending[]> {
   const { store, changed, during } = shell
   const heads = await store.heads(blocks.map(({ cid }) => keyOf(cid)))
   const keys = heads.flatMap((head) => (head === undefined ? [] : [head.key]))
   if (keys.length > 0) {
-    const claims = makeClaims(shell, holding, keys)
+    const claims = makeClaims(shell, holding, keys, by)
     await during(store.put([...claims].map(([key, claim]) => ({ key, claims: [claim] }))))
     changed()
   }
