@@ -15,7 +15,10 @@ const HEAD_CHARS = 2_000
 const SEARCHED = ['packages/*/test/**/*.ts', 'test/**/*.ts']
 const NEVER_SEARCHED = ['**/node_modules/**', '**/fixtures/**', '**/dist/**']
 const UNTIMED = /^(?:packages\/(?:core|simulator)|test\/model)\//
-/** Scenarios run in virtual time. The campaigns, which have their own processes, are too long to wait. */
+/**
+ * Scenarios run in virtual time. Those with their own processes keep their priority, because at the lowest
+ * one a whole campaign could exceed its time limit.
+ */
 const SIMULATED = 'test/simulation/'
 
 export interface TestFile {
