@@ -15,6 +15,7 @@ import { reservePort } from '../../packages/node/test/support/ports.ts'
 import { button, heading } from './web-ui.ts'
 
 const GONE_MS = 30_000
+const DESKTOP_SESSION = new URL('desktop-session.mjs', import.meta.url)
 const SETTINGS = 'port = 0\nport-mapping = false\nnotify-desktop = false\n'
 /** Starts the unit's command, unless the file `broken` exists. */
 const SYSTEMCTL = `#!/bin/sh
@@ -64,7 +65,7 @@ async function createComputer(root: string, name: string, children: ChildProcess
     HOME: folder,
     XDG_DATA_HOME: '',
     PATH: `${root}${delimiter}${process.env.PATH}`,
-    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${new URL('desktop-session.mjs', import.meta.url)}`
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --import=${DESKTOP_SESSION}`
   }
   return {
     folder,
