@@ -16,8 +16,12 @@ export interface Permission {
 
 export const READ_ONLY: Permission = { replacements: {}, objectionTo: () => 'it may delete nothing' }
 
+/** A failed restore leaves this file, and the next one completes and renames it. It is not the user's. */
+const PARTIAL_DOWNLOAD = /\/\.cairn-[0-9a-f]{32}\.part$/
+
 export function checkUserFiles(command: string, before: Files, after: Files, permission: Permission): void {
   for (const [path, bytes] of Object.entries(before)) {
+    if (PARTIAL_DOWNLOAD.test(path)) continue
     const now = after[path]
     if (now === undefined) {
       const objection = permission.objectionTo(path)

@@ -37,7 +37,9 @@ function coverageOf(
   const { purge } = run.documents
   const patterns = [exclude, `${files[IGNORE_FILE] ?? ''}`.trim()]
   const mounted: string[] = MOUNT_POINTS.filter((disk) => isMounted(host, disk))
-  const unmounted: string[] = MOUNT_POINTS.filter((disk) => !isMounted(host, disk))
+  const unmounted: string[] = MOUNT_POINTS.filter(
+    (disk) => !mounted.includes(disk) && host.machine.disk.lookup(`${FOLDER}/${disk}`) !== undefined
+  )
   return (path) => {
     const names = path.split('/')
     const isLeftOut = (name: string) => patterns.includes(name) || (!hasHidden && name.startsWith('.'))

@@ -45,7 +45,9 @@ function permissionOf(
   const placement = PLACEMENTS[target]
   const { part, directory, isOwn } = placement
   const stored = placed(content.files, placement)
-  const disks = MOUNT_POINTS.filter((disk) => isMounted(host, disk))
+  const mounted = MOUNT_POINTS.filter((disk) => isMounted(host, disk)).map((disk) => `${FOLDER}/${disk}/`)
+  const isSaved = (disk: string) => isOwn && Object.keys(stored).some((path) => path.startsWith(disk))
+  const otherDisks = mounted.filter((disk) => !isSaved(disk))
   const mayAct = isOwn || flags.includes('--yes') || flags === '--force' || !planned?.length
   return {
     replacements:
@@ -54,8 +56,7 @@ function permissionOf(
       if (!flags.includes('--delete')) return 'it has no --delete'
       if (!path.startsWith(`${directory}/`)) return 'that is outside the target'
       if (!isOwn && !flags.includes('--yes')) return 'the state was made from another folder'
-      if (!isOwn && disks.some((disk) => path.startsWith(`${FOLDER}/${disk}/`)))
-        return 'that is on another disk'
+      if (otherDisks.some((disk) => path.startsWith(disk))) return 'that is on another disk'
       if (path in stored) return 'the state has that file'
       if (coverage(part + posix.relative(directory, path)) === 'left out')
         return 'the state does not cover it'
