@@ -256,6 +256,7 @@ export {
   reachableHolders,
   removeExpiredMembers,
   seatMembers,
+  sleepingHolders,
   sleepingStoringMembers
 } from './placement/holders.ts'
 export * from './placement/placement.ts'

@@ -64,7 +64,7 @@ export interface Sleepers {
   deferClaims(request: ClaimRequest, copies: ReadonlyMap<BlockKey, ListedCopies>): Promise<Set<BlockKey>>
   /**
    * Journals tombstones that no reachable holder has stored, for the blocks that a sleeper or a stand-in
-   * lists. They are delivered once such a holder has the block.
+   * lists, or whose holders all sleep. They are delivered once such a holder has the block.
    */
   deferTombstones(request: ClaimRequest): Promise<void>
 }

@@ -9,7 +9,7 @@
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { BlockKey } from '@cairn/core'
+import { type BlockKey, type Holders, sleepingHolders, slotOf } from '@cairn/core'
 import * as z from 'zod'
 import { makeDirectory, readdirIfExists, readIfExists, writeAtomically } from '../base/files.ts'
 import type { ClaimRequest, ListedCopies, Sleepers } from '../shell/sleep.ts'
@@ -42,7 +42,7 @@ export type Journal = Omit<z.infer<typeof file>, 'keys'> & { keys: BlockKey[] }
 
 export interface DeferredClaims {
   defer: Sleepers['deferClaims']
-  deferTombstones(request: ClaimRequest, copies: ReadonlyMap<BlockKey, ListedCopies>): Promise<void>
+  deferTombstones(request: ClaimRequest, keys: BlockKey[]): Promise<void>
   /** The claims and tombstones that wait. */
   count(): number
   /** By file name. */
@@ -67,6 +67,12 @@ export function isListed({ isOnline, asleep, isOnGoneNode }: ListedCopies): bool
   return isOnline || asleep.length > 0 || isOnGoneNode
 }
 
+/** They may have the block although no inventory lists it, because they fell asleep before publishing. */
+export function areAllHoldersAsleep(holders: Holders, key: BlockKey, replicas: number): boolean {
+  const asleep = sleepingHolders(holders, slotOf(key), replicas).length
+  return asleep > 0 && asleep === Math.min(replicas, holders.placement.size)
+}
+
 export async function openDeferredClaims(
   home: string,
   warn: (text: string) => void
@@ -85,8 +91,7 @@ export async function openDeferredClaims(
       await add(state, request, keys)
       return new Set(keys)
     },
-    async deferTombstones(request, copies) {
-      const keys = [...copies].filter(([, one]) => isListed(one)).map(([key]) => key)
+    async deferTombstones(request, keys) {
       if (keys.length > 0 && state.count + keys.length <= DEFERRED_MAX) await add(state, request, keys)
     },
     count: () => state.count,

@@ -7,7 +7,13 @@ import type { Shell } from '../shell/shell.ts'
 import type { ListedCopies } from '../shell/sleep.ts'
 import type { Claimant } from '../shell/uploads.ts'
 import { listedCopies } from './copies.ts'
-import { type DeferredClaims, isListed, isLive, type Journal } from './deferred-claims.ts'
+import {
+  areAllHoldersAsleep,
+  type DeferredClaims,
+  isListed,
+  isLive,
+  type Journal
+} from './deferred-claims.ts'
 import type { InventoryTable } from './inventory-table.ts'
 
 type DeliveryDeps = Pick<Shell, 'id' | 'core' | 'crypto' | 'uploads' | 'claimer' | 'siblings'>
@@ -30,8 +36,9 @@ export function createDelivery(
     const copies = await listedCopies(shell, table, journal.keys)
     const isOutOfReach = (key: BlockKey): boolean => {
       const listed = copies.get(key) as ListedCopies
+      if (!isListed(listed)) return areAllHoldersAsleep(shell.core.holders, key, journal.replicas)
       const holders = reachableHolders(shell.core.holders, slotOf(key), journal.replicas)
-      return isListed(listed) && !listed.online.some((id) => holders.includes(id))
+      return !listed.online.some((id) => holders.includes(id))
     }
     const { due = [], left = [] } = Object.groupBy(journal.keys, (key) =>
       deferred.hasClaimOn(key) || isOutOfReach(key) ? 'left' : 'due'

@@ -3,6 +3,7 @@ import { isAsleep, sleepingStoringMembers } from '@cairn/core'
 import type { Shell } from '../shell/shell.ts'
 import type { Sleepers } from '../shell/sleep.ts'
 import { type ListedCopiesDeps, listedCopies, unlistedBlocks } from './copies.ts'
+import { areAllHoldersAsleep, isListed } from './deferred-claims.ts'
 import type { SleepFiles } from './sleep-files.ts'
 import { isActive } from './state.ts'
 
@@ -26,8 +27,12 @@ export function createSleepers(shell: ListedCopiesDeps & Pick<Shell, 'id'>, file
     },
     deferClaims: deferred.defer,
     async deferTombstones(request) {
-      if (isActive(files))
-        await deferred.deferTombstones(request, await listedCopies(shell, table, request.keys))
+      if (!isActive(files)) return
+      const copies = [...(await listedCopies(shell, table, request.keys))]
+      const keys = copies.flatMap(([key, listed]) =>
+        isListed(listed) || areAllHoldersAsleep(core.holders, key, request.replicas) ? key : []
+      )
+      await deferred.deferTombstones(request, keys)
     }
   }
 }
