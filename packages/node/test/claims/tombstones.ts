@@ -65,7 +65,12 @@ function shellOf(
           : { claims: [{ claimant, sequence: 1, live: !finished.has(key) }] }
     },
     network: {},
-    uploads: { claim: async (_: string, keys: readonly BlockKey[]) => claim(keys) }
+    uploads: {
+      async claim(_: string, keys: readonly BlockKey[]) {
+        claim(keys)
+        return { absent: [] }
+      }
+    }
   } as unknown as Shell
 }
 
