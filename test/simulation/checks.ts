@@ -169,11 +169,14 @@ checks('a block that had all its copies may gain only one more, and only by a wr
 
 checks("a command may change the user's files only as its permission says", () => {
   const [before, stored] = [filesOf('only copy'), filesOf('stored')]
-  const restore = { replacements: stored, objectionTo: () => undefined }
+  const restore = { replacements: stored, mayResume: true, objectionTo: () => undefined }
   assert.throws(() => checkUserFiles('backup', before, {}, READ_ONLY), /has deleted body/)
   assert.throws(() => checkUserFiles('backup', before, stored, READ_ONLY), /has overwritten body/)
   assert.throws(() => checkUserFiles('restore', before, filesOf('torn'), restore), /has overwritten body/)
   for (const after of [{}, stored, before]) checkUserFiles('restore', before, after, restore)
+  const part = { [`/docs/.cairn-${'0'.repeat(32)}.part`]: Buffer.from('begun') }
+  assert.throws(() => checkUserFiles('restore --dry-run', part, {}, READ_ONLY), /has deleted/)
+  checkUserFiles('restore', part, {}, { ...READ_ONLY, mayResume: true })
 })
 
 checks('one clock that is ahead may end the lifetime of a pin, but not a lock', () => {

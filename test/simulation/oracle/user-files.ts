@@ -10,18 +10,23 @@ import { Violation } from './violation.ts'
 export interface Permission {
   /** The versions that it may put in the place of existing files. */
   readonly replacements: Files
+  /** Whether it may continue or complete the partial downloads of a failed restore. */
+  readonly mayResume: boolean
   /** The reason why it must not delete a file, if there is one. */
   objectionTo(path: string): string | undefined
 }
 
-export const READ_ONLY: Permission = { replacements: {}, objectionTo: () => 'it may delete nothing' }
+export const READ_ONLY: Permission = {
+  replacements: {},
+  mayResume: false,
+  objectionTo: () => 'it may delete nothing'
+}
 
-/** A failed restore leaves this file, and the next one completes and renames it. It is not the user's. */
 const PARTIAL_DOWNLOAD = /\/\.cairn-[0-9a-f]{32}\.part$/
 
 export function checkUserFiles(command: string, before: Files, after: Files, permission: Permission): void {
   for (const [path, bytes] of Object.entries(before)) {
-    if (PARTIAL_DOWNLOAD.test(path)) continue
+    if (permission.mayResume && PARTIAL_DOWNLOAD.test(path)) continue
     const now = after[path]
     if (now === undefined) {
       const objection = permission.objectionTo(path)

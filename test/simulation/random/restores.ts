@@ -52,6 +52,7 @@ function permissionOf(
   return {
     replacements:
       flags === '' || !mayAct ? {} : { ...placed(content.optionalFiles ?? {}, placement), ...stored },
+    mayResume: true,
     objectionTo(path) {
       if (!flags.includes('--delete')) return 'it has no --delete'
       if (!path.startsWith(`${directory}/`)) return 'that is outside the target'
