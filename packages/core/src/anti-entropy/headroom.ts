@@ -17,6 +17,7 @@ import {
   sleepingHolders
 } from '../placement/holders.ts'
 import { partitionOf } from '../placement/partition.ts'
+import { isBacklogSmall, wasBacklogSmall } from './backlog.ts'
 import { postponeListing } from './listing.ts'
 import type { Peer, Reconciler, RoundContext } from './state.ts'
 
@@ -48,9 +49,13 @@ export function setNearlyFull(state: Reconciler, isNearlyFull: boolean): void {
 /** Whether the headroom lets this member list a peer's partition now, and fetch what it lacks. */
 export function headroomAllows(context: RoundContext, theirs: SlotSummary): boolean {
   const { state, holders, peer, nowMs } = context
-  const defers = reservesHeadroom(state, holders, theirs) || repairsOnlyShortages(holders, state.self, theirs)
+  const isAdditional = repairsOnlyShortages(holders, state.self, theirs)
+  const defers = isAdditional || reservesHeadroom(state, holders, theirs)
   if (!defers || isExempt(state, holders, peer, theirs)) return true
-  if (!mustSaveLastReplica(state, holders, peer, theirs)) return false
+  const catchesUp =
+    !isAdditional && peer.differing.has(partitionOf(theirs)) && wasBacklogSmall(state, holders, nowMs)
+  if (!catchesUp && !mustSaveLastReplica(state, holders, peer, theirs)) return false
+  // Both reasons rest on what the other holders have, so their reports must be complete.
   const partition = partitionOf(theirs)
   const isOffer = !actingHolders(holders, theirs.slot, theirs.replicas).includes(peer.id)
   const listed = isOffer ? peer.waitingOffers : peer.listed
@@ -115,6 +120,7 @@ export function isDeferringRepair({
   holders: Holders
 }): boolean {
   if (!reconciler.isNearlyFull || !isWriteTarget(holders, reconciler.self)) return false
+  if (isBacklogSmall(reconciler, holders)) return false
   for (const peer of reconciler.peers.values()) {
     for (const theirs of peer.differing.values()) {
       if (theirs === undefined || !reservesHeadroom(reconciler, holders, theirs)) continue

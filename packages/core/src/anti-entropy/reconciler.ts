@@ -64,6 +64,7 @@ export function createReconciler(
     ...counters,
     ...schedule,
     isNearlyFull: false,
+    backlog: { isSmall: false, untilMs: Number.NEGATIVE_INFINITY },
     refreshUntilMs: Number.NEGATIVE_INFINITY
   }
 }

@@ -266,6 +266,8 @@ export interface Reconciler extends LocalSummaries {
   readonly surplusPartitions: Map<Partition, SurplusPartition>
   /** Whether this member has reached the space that it keeps for new data (`headroom.ts`). */
   isNearlyFull: boolean
+  /** The latest estimate of whether it lacks only little (`backlog.ts`). */
+  backlog: { readonly isSmall: boolean; readonly untilMs: number }
   /** Until when this member merges claims although it is leaving (`handoff.ts`). */
   refreshUntilMs: number
   /** Partitions that changed recently under the current placement, and when, oldest first. */

@@ -10,9 +10,18 @@ import { become, keyIn, peer } from '../support/data.ts'
 const SLOT = 8
 const RUN_MS = 90_000
 
-/** Nearly full members, in the order of the slot's holders. A fourth one is no holder. */
-function nearlyFull(count = 3): [Node, Node, Node, Node] {
+/** Small enough that one block of the harness, of 1,000 bytes, is no small backlog. */
+const CAPACITY = 40_000
+
+function groupOf(count: number, capacity: number): Node[] {
   const nodes = group(count)
+  for (const { holders } of nodes) for (let n = 0; n < count; n++) become(holders, n, { capacity })
+  return nodes
+}
+
+/** Nearly full members, in the order of the slot's holders. A fourth one is no holder. */
+function nearlyFull(count = 3, capacity = CAPACITY): [Node, Node, Node, Node] {
+  const nodes = groupOf(count, capacity)
   for (const { state } of nodes) setNearlyFull(state, true)
   const acting = actingHolders(first(nodes).holders, SLOT, 3)
   const rank = ({ id }: Node) => (acting.includes(id) ? acting.indexOf(id) : acting.length)
@@ -80,7 +89,8 @@ headroom('a pass over all slots counts from its beginning, once the next one beg
 
 headroom('the next member saves it if the first is full', () => {
   const nodes = nearlyFull()
-  for (const { holders } of nodes) become(holders, Number(nodes[0].id.slice(5)), { full: true })
+  for (const { holders } of nodes)
+    become(holders, Number(nodes[0].id.slice(5)), { full: true, capacity: CAPACITY })
   retain(nodes[1], blocks(4))
   compareFor(nodes, RUN_MS)
   assert.equal(blockCounts(nodes), [0, 4, 4])
@@ -93,6 +103,20 @@ headroom('a nearly full member catches up with the writes to a slot that it hold
   assert.equal(blockCounts(nodes), [3, 3, 3])
 })
 
+headroom('a nearly full member fetches whole partitions if all that it lacks is small', () => {
+  for (const [slots, fetched] of [
+    [20, 20],
+    [21, 0]
+  ] as const) {
+    const nodes = nearlyFull(3, 1_000_000)
+    const [lacking, ...others] = nodes
+    const missed = Array.from({ length: slots }, (_, i) => ({ key: keyIn(3_000 * i) }))
+    for (const one of others) retain(one, missed)
+    compareFor(nodes, RUN_MS)
+    assert.equal([lacking.store.size, defers(lacking)], [fetched, fetched === 0])
+  }
+})
+
 headroom('a nearly full member takes over the replicas of a leaving one, and no other surplus', () => {
   const nodes = nearlyFull(4)
   const [a, b, , surplus] = nodes
@@ -100,7 +124,8 @@ headroom('a nearly full member takes over the replicas of a leaving one, and no 
   const { nowMs } = compareFor(nodes, RUN_MS)
   assert.equal(blockCounts(nodes), [4, 4, 0, 4])
 
-  for (const { holders } of nodes) become(holders, Number(surplus.id.slice(5)), { state: 'leaving' })
+  for (const { holders } of nodes)
+    become(holders, Number(surplus.id.slice(5)), { state: 'leaving', capacity: CAPACITY })
   compareFor(nodes, RUN_MS, { fromMs: nowMs })
   assert.equal(blockCounts(nodes), [4, 4, 4, 4])
 })
@@ -119,7 +144,7 @@ headroom('where nodes sleep, the additional holder for a full member makes no fo
     for (const { state, holders } of nodes) {
       setNearlyFull(state, false)
       if (hasInventories) holders.maySleep.add(full.id)
-      become(holders, Number(full.id.slice(5)), { full: true })
+      become(holders, Number(full.id.slice(5)), { full: true, capacity: CAPACITY })
     }
     for (const one of nodes.slice(0, 3)) retain(one, blocks(4))
     compareFor(nodes, RUN_MS)
@@ -129,7 +154,7 @@ headroom('where nodes sleep, the additional holder for a full member makes no fo
 
 headroom('a member uses its headroom while three larger ones accept writes', () => {
   for (const isOneFull of [false, true]) {
-    const nodes = group(4)
+    const nodes = groupOf(4, CAPACITY)
     const [small, ...large] = nodes as [Node, ...Node[]]
     const capacity = 2 * small.holders.standing.get(small.id)!.capacity
     for (const { holders } of nodes) {
