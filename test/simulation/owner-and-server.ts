@@ -158,4 +158,38 @@ test('a replacement takes over although it is never online with the third voter'
     )
   }))
 
+test('the idle and removed names of a lost machine need no friend once one has been online', () =>
+  simulate(SEED, async (sim) => {
+    const home = (name: string) => sim.host(name, { router: sim.router() })
+    const [server, ann, bob] = [sim.host('server'), home('ann'), home('bob')]
+    await formFriendsNetwork(
+      sim,
+      [server, ann, bob].map((host) => [host, FLAGS])
+    )
+    ann.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
+    for (const name of ['idle', 'removed']) await ann.cairn(`put /letters --name ${name} --no-encrypt`)
+    await ann.cairn('rm removed --yes --permanent')
+    const { stdout: phrase } = await ann.cairn('key phrase')
+    const lost = await idOf(ann)
+    ann.cutPower()
+    await untilOffline(sim, server, [ann])
+
+    const laptop = home('laptop')
+    await join(laptop, server, FLAGS)
+    await untilConnected(sim, [server, laptop, bob])
+    await laptop.cairn('key recover', { stdin: phrase, exit: 'any' })
+    for (const host of [server, laptop, bob]) await host.cairn(`forget ${lost}`)
+    const replacement = await idOf(laptop)
+    for (const name of ['idle', 'removed'])
+      await sim.until(`the laptop votes on ${name}`, async () => {
+        const { ref } = await server.api<{ ref: ListedRef }>(`/v1/refs/${lost}/${name}`)
+        return ref.electorate.some(({ peer }) => peer === replacement)
+      })
+    await bob.shutDown()
+    await untilOffline(sim, laptop, [bob])
+
+    await laptop.cairn('ref get idle --latest')
+    await laptop.cairn('ref get removed --latest', { prints: /\(removed\)/ })
+  }))
+
 test.run()

@@ -104,6 +104,21 @@ export function isSignedByNode({ friends, table }: FriendsView, owner: PeerId, i
 }
 
 /**
+ * Whether this node keeps a ref's voters up to date. That is the duty of its owner. The names of a machine
+ * that is gone fall to a sibling, or they would need a sleeping friend for every read. A sibling that has a
+ * vote keeps that duty, so two machines that never meet do not take the names from each other.
+ */
+export function maintainsVoters(
+  { table, holders }: FriendsView,
+  { owner, electorate, metadata }: Pick<RefRecord, 'owner' | 'electorate' | 'metadata'>
+): boolean {
+  if (owner === table.self) return true
+  if (!isOwnKey(table, owner) || holders.standing.has(owner) || hasField(metadata, 'pin')) return false
+  const siblings = electorate.filter((peer) => isOwnKey(table, peer) && holders.standing.has(peer))
+  return siblings.length === 0 || siblings.includes(table.self)
+}
+
+/**
  * The configuration after `current`. A majority of it is online, so it can commit a first record or a
  * recovery. With only two nodes online an offline one is added, which leaves the majority unchanged.
  */

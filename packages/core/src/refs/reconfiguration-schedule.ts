@@ -2,7 +2,7 @@
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
 import { isUnlisted } from './expiry.ts'
-import { friendsView, needsFriendsConfiguration, serversOf } from './friends.ts'
+import { friendsView, maintainsVoters, needsFriendsConfiguration, serversOf } from './friends.ts'
 import { hasQuorumOnline, openProposal } from './open-proposals.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
@@ -87,9 +87,13 @@ function dueWork(
     return isDue ? { record, isOpen: true, isSentAgain } : undefined
   }
   const record = entry.best?.record ?? abandonedCreation(refs, entry)
-  const isDue =
-    record && isReconfigurationDue(refs, context, record) && isResponsibleFor(refs, holders, record)
+  const isDue = record && isReconfigurationDue(refs, context, record) && mayReconfigure(refs, holders, record)
   return isDue ? { record, isOpen: false } : undefined
+}
+
+function mayReconfigure(refs: Refs, holders: Holders, record: RefRecord): boolean {
+  const friends = friendsView(refs, holders)
+  return friends === undefined ? isResponsibleFor(refs, holders, record) : maintainsVoters(friends, record)
 }
 
 /** A registered first record must be finished before its voters are gone, or they would block the name. */
@@ -113,8 +117,9 @@ function isReconfigurationDue(refs: Refs, { holders, nowMs }: RefContext, record
   const { id, owner, root, lifetimeMs, metadata } = record
   if (id === directory?.id) return false
   if (isStrandedPin(roster, record)) return true
-  // A removed name stays in the directory, and its voters decide whether it exists.
-  if (root === undefined && (directory === undefined || !isListed(record))) return false
+  const friends = friendsView(refs, holders)
+  // The voters of a removed name decide whether it exists. They are not replaced in a public network.
+  if (root === undefined && ((directory ?? friends) === undefined || !isListed(record))) return false
   const isPin = hasField(metadata, 'pin')
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
@@ -123,8 +128,7 @@ function isReconfigurationDue(refs: Refs, { holders, nowMs }: RefContext, record
   const best = knownRef(table, id)?.entry.best
   if (isPin && best !== undefined && isUnlisted(gc, table, best, nowMs)) return false
   if (soleVoterOf(record) !== undefined) return false
-  const friends = friendsView(refs, holders)
-  if (friends !== undefined) return owner === table.self && needsFriendsConfiguration(friends, record)
+  if (friends !== undefined) return needsFriendsConfiguration(friends, record)
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
   return roster === undefined || lifetimeMs > 0 || isPin
     ? mayHaveMoreVoters(holders, record, isPin)

@@ -26,7 +26,7 @@ import { eligibilityToList } from './eligibility.ts'
 import { isUnlisted, onRefGcMessage, setClock } from './expiry.ts'
 import { isRenewalRequest, onRenewalRequest } from './floor-renewals.ts'
 import { onForksClaimed } from './fork-claims.ts'
-import { friendsView, recordDowntime } from './friends.ts'
+import { friendsView, isOwnKey, recordDowntime } from './friends.ts'
 import { onRefCollected, refGcDeadline, refGcTick } from './gc.ts'
 import { createRefGc } from './gc-state.ts'
 import { startListing } from './listing.ts'
@@ -159,7 +159,7 @@ export function reconfigurationOf(
   const best = entry?.best?.record
   const hasOpenChange = entry !== undefined && openChanges(entry).length > 0
   // Pending proposals under the shared key may be superseded, and a withdrawal may split the votes.
-  const want = { owner, name, settle: owner !== refs.table.self || hasOpenChange }
+  const want = { owner, name, settle: !isOwnKey(refs.table, owner) || hasOpenChange }
   const isStranded = (pin: RefRecord): boolean =>
     refs.roster === undefined && holders !== undefined
       ? isStrandedExpiringPin(holders, pin)

@@ -6,6 +6,7 @@ import { applyMember, createHolders, removeExpiredMembers } from '../../src/plac
 import {
   type FriendsView,
   friendsConfiguration,
+  maintainsVoters,
   needsFriendsConfiguration,
   recordDowntime,
   restoreDowntime,
@@ -13,6 +14,7 @@ import {
   withDowntime
 } from '../../src/refs/friends.ts'
 import { createNodeRoster, updateRoster } from '../../src/refs/roster.ts'
+import type { RefMetadata } from '../../src/refs/rules/record.ts'
 import type { RefTable } from '../../src/refs/table.ts'
 
 const NODES = ['ann', 'server', 'bob', 'cat', 'dan'] as PeerId[]
@@ -118,6 +120,20 @@ friends('a replacement gives no vote to the machine that it replaces', () => {
   setState(view, [BOB, CAT, DAN], 'dead')
   for (const { id } of REFS)
     assert.not(friendsConfiguration(view, { id, owner: DAN }, [DAN, SERVER, BOB]).includes(DAN))
+})
+
+friends('the names of a machine that is gone fall to one of its siblings', () => {
+  const view = viewWith([SERVER])
+  view.table.persons.set(ANN, [ANN, CAT, DAN])
+  const maintains = (owner: PeerId, electorate: PeerId[], metadata: RefMetadata = []) =>
+    maintainsVoters(view, { owner, electorate, metadata })
+  setState(view, [BOB, DAN], 'dead')
+  assert.not(maintains(DAN, [DAN, SERVER, BOB]), 'it may only be asleep')
+  removeExpiredMembers(view.holders, 1_000 * HOUR_MS)
+  assert.ok(maintains(DAN, [DAN, SERVER, BOB]))
+  assert.not(maintains(DAN, [CAT, SERVER, BOB]), 'another sibling has taken over')
+  assert.not(maintains(DAN, [DAN, SERVER, BOB], [{ key: 'pin', value: '1' }]))
+  assert.not(maintains(BOB, [BOB, SERVER, ANN]), 'it has no key of a friend')
 })
 
 friends.run()

@@ -275,7 +275,7 @@ export async function renewRef(
     return outcome.type === 'refused' ? { type: 'conflict', rivals: [proposal] } : outcome
   }
   const { shell } = state
-  const { crypto } = owner === shell.id ? shell : shell.claimer
+  const { crypto } = [shell, ...shell.siblings.signers()].find(({ id }) => id === owner) ?? shell.claimer
   return await update(state, reconfigurationOf(shell.core.refs, { owner, name }, shell.core.holders), {
     crypto
   })
