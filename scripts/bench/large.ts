@@ -65,8 +65,7 @@ async function put(nodes: readonly Node[], count: number): Promise<Cost> {
   const all: Block[] = []
   const file = fileBlocks([randomBytes(count * BLOCK_BYTES)], { chunkBytes: BLOCK_BYTES })
   for await (const { cid, bytes } of file) all.push({ cid, bytes: Uint8Array.from(bytes) })
-  const parts: Uint8Array[] = []
-  for await (const part of carOf([(all.at(-1) as Block).cid], all)) parts.push(part)
+  const parts = await Array.fromAsync(carOf([(all.at(-1) as Block).cid], all))
   const car = Buffer.concat(parts)
   return timed(nodes, () => clientOf(nodes.slice(0, 1)).car.import(car))
 }

@@ -140,8 +140,7 @@ async function closedLoop(
   { method, bytes, clients }: Workload,
   seconds: number
 ) {
-  const keys = bySize.get(bytes) ?? []
-  bySize.set(bytes, keys)
+  const keys = bySize.getOrInsert(bytes, [])
   const latencies: number[] = []
   const bodies = Array.from({ length: clients }, () =>
     Buffer.alloc(method === 'PUT' || method === 'mixed' ? bytes : 0)

@@ -11,7 +11,6 @@ import { direct } from './direct.ts'
 /** Native addons, left out of the bundle. The second is optional and has a JavaScript fallback. */
 const NATIVE = ['classic-level/binding.js', '@napi-rs/blake-hash']
 
-const OLDER_BROWSERS = join(import.meta.dirname, 'older-browsers.ts')
 const LICENCE = /^(?:licen[cs]e|copying|notice)/i
 /** The packages that the CLI uses. */
 export const INDEXES = ['core', 'blocks', 'client', 'backup', 'store', 'node', 'gateway']
@@ -142,7 +141,6 @@ function bundleForWeb(root: string, folder: string) {
       )
     ),
     splitting: true,
-    inject: [OLDER_BROWSERS],
     plugins: [direct({ root, indexes: ['core', 'blocks'], forPages: true })],
     outdir: join(folder, 'dist', 'web'),
     absWorkingDir: root,

@@ -1,7 +1,7 @@
 // beside others
 /**
- * Purity of core: it depends only on its inputs. Its tsconfig (ES2023, no ambient types) keeps I/O from
- * compiling. This test forbids the impure parts of ES2023 itself, and globals that a `declare` could add.
+ * Purity of core: it depends only on its inputs. Its tsconfig (ES2026, no ambient types) keeps I/O from
+ * compiling. This test forbids the impure parts of ES2026 itself, and globals that a `declare` could add.
  */
 import { dirname, join } from 'node:path'
 import { suite } from 'uvu'
@@ -92,7 +92,7 @@ core('depends on no package', () => {
   none(Object.keys(manifestOf('packages/core').dependencies ?? {}), 'core is pure: remove these dependencies')
 })
 
-core('compiles with ES2023 and no types', () => {
+core('compiles with ES2026 and no types', () => {
   const base = JSON.parse(textOf('tsconfig.base.json')) as {
     compilerOptions: { types: string[]; lib: string[] }
   }
@@ -102,7 +102,7 @@ core('compiles with ES2023 and no types', () => {
   const { types, lib } = { ...base.compilerOptions, ...own.compilerOptions }
   assert.equal(
     { types, lib },
-    { types: [], lib: ['ES2023'] },
+    { types: [], lib: ['ES2026'] },
     'with more, a timer or a socket would compile in core'
   )
 })

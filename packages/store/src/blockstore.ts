@@ -118,8 +118,7 @@ function settled<T>(work: Promise<T>): Promise<T> {
 
 async function concatenate(bytes: Bytes): Promise<Uint8Array> {
   if (ArrayBuffer.isView(bytes)) return bytes
-  const parts: Uint8Array[] = []
-  for await (const part of bytes) parts.push(part)
+  const parts = await Array.fromAsync(bytes)
   return parts.length === 1 ? (parts[0] as Uint8Array) : concat(parts)
 }
 

@@ -192,8 +192,7 @@ async function buildRun(
   sorted: AsyncIterable<NodeEntry>,
   { leafBytes }: MergeLimits
 ): Promise<{ run: NodeEntry; blocks: Block[] }> {
-  const all: NodeEntry[] = []
-  for await (const entry of sorted) all.push(entry)
+  const all = await Array.fromAsync(sorted)
   const leaves = splitBySize(all, leafBytes)
   const blocks: Block[] = []
   const add = (kind: DeltaBlock['kind'], entries: readonly NodeEntry[]): Link => {

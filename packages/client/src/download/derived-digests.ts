@@ -28,8 +28,7 @@ export async function* withDerivedDigests<File extends { readonly cid: CID }>(
 ): AsyncGenerator<File & { digests: Digests }, void> {
   const digester = createDigester(DIGEST_NAMES)
   const read = async (file: File) => {
-    const pieces: Uint8Array[] = []
-    for await (const piece of readFile(file.cid, getBlock)) pieces.push(piece)
+    const pieces = await Array.fromAsync(readFile(file.cid, getBlock))
     return { file, bytes: concat(pieces) }
   }
   async function* digested(batch: readonly File[]) {

@@ -70,10 +70,9 @@ async function keyPair(seed: Uint8Array): Promise<{ sign: RefKey['sign']; public
   const der = new Uint8Array([...PKCS8_PREFIX, ...seed])
   const secret = await crypto.subtle.importKey('pkcs8', der, 'Ed25519', true, ['sign'])
   const { x = '' } = await crypto.subtle.exportKey('jwk', secret)
-  const text = atob(x.replaceAll('-', '+').replaceAll('_', '/'))
   return {
     sign: async (bytes) => new Uint8Array(await crypto.subtle.sign('Ed25519', secret, bytes as BufferSource)),
-    publicKey: Uint8Array.from(text, (char) => char.charCodeAt(0))
+    publicKey: Uint8Array.fromBase64(x, { alphabet: 'base64url' })
   }
 }
 

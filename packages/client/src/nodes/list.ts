@@ -11,7 +11,7 @@ export function listOf<T>(begin: () => AsyncGenerator<T, void, undefined>): List
     return items
   }
   const array = () => {
-    all ??= collect(generator())
+    all ??= Array.fromAsync(generator())
     return all
   }
   const list: List<T> = {
@@ -34,10 +34,4 @@ export function listOfAll<T>(load: () => Promise<readonly T[]>): List<T> {
   return listOf(async function* () {
     yield* await load()
   })
-}
-
-async function collect<T>(items: AsyncIterable<T>): Promise<T[]> {
-  const all: T[] = []
-  for await (const item of items) all.push(item)
-  return all
 }

@@ -45,8 +45,7 @@ async function compressedCar(
   const request = { type: COMPRESSED_CAR_TYPE, query: `?${parameters}` } as const
   if (sections.every(({ uncompressedSize }) => uncompressedSize === undefined))
     return { ...request, body: carBody(batch, only) }
-  const parts: Uint8Array[] = []
-  for await (const part of carOf([], sections)) parts.push(part)
+  const parts = await Array.fromAsync(carOf([], sections))
   return { ...request, body: concat(parts) }
 }
 

@@ -77,8 +77,7 @@ export function claimsDiffer(
   from: PeerId,
   blocks: readonly (Claimed & { tombstoneAgeMs?: number })[]
 ): void {
-  const waiting = state.waiting.get(from) ?? new Map<BlockKey, string>()
-  state.waiting.set(from, waiting)
+  const waiting = state.waiting.getOrInsertComputed(from, () => new Map<BlockKey, string>())
   for (const { key, claims, tombstoneAgeMs } of blocks) {
     if (waiting.size >= LIMITS.claimsQueue) break
     if (state.pending.get(key) === claims) continue

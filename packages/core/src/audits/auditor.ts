@@ -434,8 +434,7 @@ function recordAnswers(
   answers: readonly Proven[] | 'silent',
   atMs: number
 ): void {
-  const record = records.get(peer) ?? { proven: 0, absent: 0, wrong: 0, rounds: 0, silent: 0, atMs }
-  records.set(peer, record)
+  const record = records.getOrInsert(peer, { proven: 0, absent: 0, wrong: 0, rounds: 0, silent: 0, atMs })
   if (answers === 'silent') record.silent++
   else {
     record.rounds++

@@ -128,8 +128,7 @@ function watch(
   { holder, upMs, keys }: Hold,
   { evidence, attester, nowMs }: { evidence: Uint8Array; attester: Attester; nowMs: number }
 ): void {
-  const watched = faults.watched.get(holder) ?? new Map<BlockKey, Watched>()
-  faults.watched.set(holder, watched)
+  const watched = faults.watched.getOrInsertComputed(holder, () => new Map<BlockKey, Watched>())
   for (const [key, { untilMs }] of watched) {
     if (untilMs > nowMs) break
     watched.delete(key)

@@ -44,43 +44,14 @@ export function kindOf(value: unknown): string {
     : 'an object'
 }
 
-/** Characters per call of `String.fromCharCode`, whose argument count is limited. */
-const CHARS_AT_ONCE = 4_096
+export function toHex(bytes: Uint8Array): string {
+  return bytes.toHex()
+}
 
 /**
- * Builds a flat string from UTF-16 code units. Appending characters would build a rope, which a map must
- * flatten before a lookup.
+ * `Uint8Array.fromHex` takes twice as long for a key, and accepts upper case.
+ * @throws RangeError when `hex` is not an even number of lower-case hexadecimal digits: a caller's bug.
  */
-function fromCodes(codes: readonly number[]): string {
-  if (codes.length <= CHARS_AT_ONCE) return String.fromCharCode(...codes)
-  let text = ''
-  for (let at = 0; at < codes.length; at += CHARS_AT_ONCE) {
-    text += String.fromCharCode(...codes.slice(at, at + CHARS_AT_ONCE))
-  }
-  return text
-}
-
-const DIGITS = [...'0123456789abcdef'].map((digit) => digit.charCodeAt(0))
-
-/** Reusable scratch arrays, one per length up to the longest key. Each is eight times its string's size. */
-const CODES = Array.from({ length: 67 }, (_, length) => new Array<number>(2 * length).fill(0))
-
-export function toHex(bytes: Uint8Array): string {
-  return hexOf(bytes, 0, bytes.length)
-}
-
-/** The bytes in [from, to) as hex. */
-export function hexOf(bytes: Uint8Array, from: number, to: number): string {
-  const codes = CODES[to - from] ?? new Array<number>(2 * (to - from))
-  for (let i = 0; i < to - from; i++) {
-    const byte = bytes[from + i] as number
-    codes[2 * i] = DIGITS[byte >> 4] as number
-    codes[2 * i + 1] = DIGITS[byte & 15] as number
-  }
-  return fromCodes(codes)
-}
-
-/** @throws RangeError when `hex` is not an even number of lower-case hexadecimal digits: a caller's bug. */
 export function fromHex(hex: string): Uint8Array {
   if (hex.length % 2 !== 0) throw new RangeError('not lower-case hexadecimal')
   const bytes = new Uint8Array(hex.length / 2)
@@ -98,8 +69,9 @@ export function putHex(into: Uint8Array, from: number, hex: string): void {
   }
 }
 
+const DIGITS = '0123456789abcdef'
 /** Digit values by character code. A table avoids branches, which are unpredictable on hashes. */
-const VALUES = Int8Array.from({ length: 128 }, (_, code) => DIGITS.indexOf(code))
+const VALUES = Int8Array.from({ length: 128 }, (_, code) => DIGITS.indexOf(String.fromCharCode(code)))
 
 /** The value of one digit. @throws RangeError as `fromHex` */
 export function digitAt(hex: string, index: number): number {
@@ -126,7 +98,7 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array {
   return joined
 }
 
-// Every runtime has these two, but the types of ES2023 do not.
+// Every runtime has these two, but the types of ES2026 do not.
 declare const TextEncoder: new () => { encode(text: string): Uint8Array }
 declare const TextDecoder: new (
   encoding: 'utf-8',

@@ -4,7 +4,7 @@
  * Integers are big-endian or LEB128 varints; lengths and counts are varints. The encoding is canonical:
  * `decode` rejects trailing bytes and overlong numbers.
  */
-import { fromUtf8, hexOf, putHex, toUtf8 } from './bytes.ts'
+import { fromUtf8, putHex, toUtf8 } from './bytes.ts'
 import { codeAt } from './char-code.ts'
 import { CairnError } from './errors.ts'
 
@@ -126,7 +126,7 @@ export function hex(length: number): Codec<string> {
 export function takeHex(from: Reader, length: number): string {
   const end = from.offset + length
   if (end > from.bytes.length) malformed('truncated')
-  const value = hexOf(from.bytes, from.offset, end)
+  const value = from.bytes.subarray(from.offset, end).toHex()
   from.offset = end
   return value
 }

@@ -32,8 +32,12 @@ export function createCommitPauses(runtime: Pick<Runtime, 'after'>, slackMs = ()
   const gates = new Map<string, Gate>()
 
   function gateOf(name: string): Gate {
-    const gate = gates.get(name) ?? { pauses: new Map(), waiting: [], draining: [], running: 0 }
-    gates.set(name, gate)
+    const gate = gates.getOrInsertComputed(name, () => ({
+      pauses: new Map(),
+      waiting: [],
+      draining: [],
+      running: 0
+    }))
     return gate
   }
   function advance(name: string, gate: Gate): void {

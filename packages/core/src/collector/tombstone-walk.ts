@@ -159,7 +159,7 @@ function addToWindow({ roots, window }: Walk, key: BlockKey, height: number): vo
 function* writeWindow(state: Walk, total?: number): Task<void> {
   const levels = new Map<number, BlockKey[]>()
   for (const [key, height] of state.window) {
-    if (levels.get(height)?.push(key) === undefined) levels.set(height, [key])
+    levels.getOrInsert(height, []).push(key)
   }
   state.window.clear()
   state.finished.clear()

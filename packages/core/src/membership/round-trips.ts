@@ -34,8 +34,7 @@ export function createRoundTrips(isLocal: RoundTrips['isLocal'] = () => true): R
 }
 
 export function recordProbe(trips: RoundTrips, to: PeerId, seq: number, nowMs: number): void {
-  const trip = trips.byPeer.get(to) ?? { probe: undefined, lastMs: undefined, usualMs: 0 }
-  trips.byPeer.set(to, trip)
+  const trip = trips.byPeer.getOrInsert(to, { probe: undefined, lastMs: undefined, usualMs: 0 })
   if (trip.probe === undefined || nowMs > trip.probe.sentMs + ROUND_TRIP_MS_MAX)
     trip.probe = { seq, sentMs: nowMs }
 }

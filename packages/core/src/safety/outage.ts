@@ -28,7 +28,7 @@ export function outageText(nodes: readonly OfflineNode[]): string {
     const goneMs = ownMs === undefined ? undefined : agesMs.find((ms) => ownMs - ms < TOGETHER_MS)
     const age =
       goneMs === undefined ? 'not seen since this node started' : `offline for ${durationText(goneMs)}`
-    byAge.set(age, [...(byAge.get(age) ?? []), name])
+    byAge.getOrInsert(age, []).push(name)
   }
   return [...byAge].map(([age, names]) => `${names.join(', ')} (${age})`).join(' and ')
 }

@@ -270,7 +270,7 @@ function inquire(state: Recounts, recount: Recount, context: RecountContext, now
   })
   if (rpc.length === 0) return conclude(state, recount, context, nowMs)
   const byPeer = new Map<PeerId, Block[]>()
-  for (const { to, block } of rpc) if (byPeer.get(to)?.push(block) === undefined) byPeer.set(to, [block])
+  for (const { to, block } of rpc) byPeer.getOrInsert(to, []).push(block)
   const actions: RecountAction[] = []
   const tokens: number[] = []
   for (const [to, all] of byPeer) {

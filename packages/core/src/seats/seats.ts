@@ -146,8 +146,7 @@ export function receiveVouchers(
   if (!seated.has(witness)) return
   for (const { id, knownMs, range } of vouchers) {
     if (id === witness || (!met.has(id) && !received.has(id) && received.size >= UNOBSERVED_MAX)) continue
-    const vouchers = received.get(id) ?? new Map()
-    received.set(id, vouchers)
+    const vouchers = received.getOrInsertComputed(id, () => new Map())
     vouchers.set(witness, { sinceMs: nowMs - knownMs, range })
   }
 }

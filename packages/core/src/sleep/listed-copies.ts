@@ -71,7 +71,7 @@ export function listedBlocks(rows: SlotRows): Map<BlockId, ListedBlock> {
 
 export function byBlock(claims: readonly ListedClaim[]): Map<BlockId, ListedClaim[]> {
   const blocks = new Map<BlockId, ListedClaim[]>()
-  for (const claim of claims) blocks.set(claim.id, [...(blocks.get(claim.id) ?? []), claim])
+  for (const claim of claims) blocks.getOrInsert(claim.id, []).push(claim)
   return blocks
 }
 

@@ -171,8 +171,7 @@ function routePut(pass: Pass, put: Put, isIdle: boolean): WriteAction[] {
       charge(pass, route, block.size)
       if (route.forwarder === undefined) loadOf(pass, route.to).added += block.size
       const id = `${route.to} ${route.forwarder}`
-      const batch = batches.get(id) ?? { ...route, blocks: [] }
-      batches.set(id, batch)
+      const batch = batches.getOrInsert(id, { ...route, blocks: [] })
       batch.blocks.push(block)
     }
   }
@@ -304,8 +303,7 @@ function charge(pass: Pass, { to, forwarder }: Route, bytes: number): void {
 }
 
 function loadOf({ loads }: Pass, peer: PeerId): Load {
-  const load = loads.get(peer) ?? { sending: 0, fetching: 0, forwarding: 0, added: 0 }
-  loads.set(peer, load)
+  const load = loads.getOrInsert(peer, { sending: 0, fetching: 0, forwarding: 0, added: 0 })
   return load
 }
 

@@ -195,8 +195,7 @@ export async function* withSizeLimit(body: AsyncIterable<Uint8Array>, bytesMax: 
 
 /** @throws TOO_LARGE, BAD_REQUEST */
 export async function readJson(req: IncomingMessage, bytesMax: number): Promise<unknown> {
-  const parts: Uint8Array[] = []
-  for await (const part of withSizeLimit(readBody(req), bytesMax)) parts.push(part)
+  const parts = await Array.fromAsync(withSizeLimit(readBody(req), bytesMax))
   try {
     return JSON.parse(Buffer.concat(parts).toString())
   } catch (cause) {

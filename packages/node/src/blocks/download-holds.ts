@@ -41,8 +41,7 @@ interface Hold {
 const holdsByStore = new WeakMap<Shell['store'], Map<string | Hold, Hold>>()
 
 function holdsOf(store: Shell['store']): Map<string | Hold, Hold> {
-  const holds = holdsByStore.get(store) ?? new Map()
-  holdsByStore.set(store, holds)
+  const holds = holdsByStore.getOrInsertComputed(store, () => new Map())
   return holds
 }
 

@@ -48,7 +48,7 @@ export function groupByPeer(texts: readonly string[], expected: PeerId | undefin
     if (expected !== undefined && id !== expected) continue
     const full =
       id !== undefined && peerOf(address) === undefined ? address.encapsulate(`/p2p/${id}`) : address
-    groups.set(id, [...(groups.get(id) ?? []), full])
+    groups.getOrInsert(id, []).push(full)
   }
   return [...groups].map(([peer, addresses]) => ({ peer, addresses }))
 }

@@ -71,8 +71,7 @@ export async function listenTls(options: TlsListenerOptions): Promise<TlsListene
 
 /** Adds a channel, and closes the oldest ones of the peer if there are too many. */
 export function addChannel(channels: Map<PeerId, ByteChannel[]>, peer: PeerId, channel: ByteChannel): void {
-  const own = channels.get(peer) ?? []
-  channels.set(peer, own)
+  const own = channels.getOrInsert(peer, [])
   own.push(channel)
   channel.gone.addEventListener('abort', () => {
     own.splice(own.indexOf(channel), 1)

@@ -87,8 +87,7 @@ function addBlock(
   const range = rangeOf(key, bytes.length, randomFraction())
   for (const holder of actingHolders(shell.core.holders, slotOf(key), wanted)) {
     const digest = proveRange({ nonce, holder, ...range }, bytes, shell.crypto.sha256)
-    const items = challenges.get(holder) ?? []
-    challenges.set(holder, items)
+    const items = challenges.getOrInsert(holder, [])
     if (digest !== undefined) items.push({ ...range, digest })
   }
 }
@@ -107,8 +106,7 @@ async function challenge(
     }))
   )
   for (const { to, items, expected } of answers) {
-    const count = tally.holders.get(to) ?? { asked: 0, proven: 0, absent: 0, wrong: 0, silent: 0 }
-    tally.holders.set(to, count)
+    const count = tally.holders.getOrInsert(to, { asked: 0, proven: 0, absent: 0, wrong: 0, silent: 0 })
     items.forEach(({ key }, i) => {
       const answer = expected[i] ?? 'silent'
       count.asked++

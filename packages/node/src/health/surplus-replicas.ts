@@ -89,8 +89,7 @@ function correctedTally(
     const copies = copiesLeft.get(key) ?? 0
     addTo(total, size, 1)
     const [counts, at] = copies < replicas ? [short, copies] : [enough, replicas]
-    const one = counts.get(at) ?? { blocks: 0, bytes: 0 }
-    counts.set(at, one)
+    const one = counts.getOrInsert(at, { blocks: 0, bytes: 0 })
     addTo(one, size, 1)
   }
   return { ...tally, ...total, short: entriesOf(short), enough: entriesOf(enough) }

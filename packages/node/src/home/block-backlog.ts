@@ -103,7 +103,7 @@ export function createBlockBacklog(store: Pick<Store, 'put'>, on: BacklogEvents)
         const item = { key, bytes: content, stored, claim, isHolder, hash, loggedMs }
         byKey.set(key, (byKey.get(key) ?? new Set()).add(item))
         bytes += content.length
-        if (!isHolder && foreign.get(hash)?.push(item) === undefined) foreign.set(hash, [item])
+        if (!isHolder) foreign.getOrInsert(hash, []).push(item)
       }
       schedule()
     },

@@ -102,8 +102,11 @@ function knownMirror(state: State, ref: RefName): Mirror {
 }
 
 function workOf({ works }: State, id: string): Work {
-  const known = works.get(id) ?? { abort: new AbortController(), reached: undefined, walked: undefined }
-  works.set(id, known)
+  const known = works.getOrInsertComputed(id, () => ({
+    abort: new AbortController(),
+    reached: undefined,
+    walked: undefined
+  }))
   return known
 }
 

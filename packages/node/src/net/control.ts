@@ -87,8 +87,7 @@ export function createControl(options: {
       if (bytes.length > CONTROL_FRAME_BYTES_MAX)
         throw new RangeError(`a control frame above ${CONTROL_FRAME_BYTES_MAX / 1024} KiB`)
       const queueBytesMax = QUEUE_BYTES_MAX * (isPrivate() ? PRIVATE_QUEUE_FACTOR : 1)
-      const sendQueue = sendQueues.get(peer) ?? { queue: [], bytes: 0, running: false }
-      sendQueues.set(peer, sendQueue)
+      const sendQueue = sendQueues.getOrInsert(peer, { queue: [], bytes: 0, running: false })
       sendQueue.queue.push(bytes)
       sendQueue.bytes += bytes.length
       while (sendQueue.queue.length > QUEUE_FRAMES_MAX || sendQueue.bytes > queueBytesMax)

@@ -174,12 +174,7 @@ async function dialDiscovered(
 
 /** Groups addresses by peer id. A seed has none, and is a group of its own. */
 function groupByPeer(addresses: readonly string[]): string[][] {
-  const members = new Map<string, string[]>()
-  for (const address of addresses) {
-    const peer = address.split('/p2p/')[1] ?? address
-    members.set(peer, [...(members.get(peer) ?? []), address])
-  }
-  return [...members.values()]
+  return [...Map.groupBy(addresses, (address) => address.split('/p2p/')[1] ?? address).values()]
 }
 
 function conflictingNetworks({ message }: { message: string }): CairnError {

@@ -64,8 +64,7 @@ export function createRpc(options: {
   return {
     async ask(peer, subject, content) {
       const connection = await options.connection(peer)
-      const pool = idle.get(connection) ?? []
-      idle.set(connection, pool)
+      const pool = idle.getOrInsert(connection, [])
       const rpcStream = takeIdleStream(pool) ?? (await openRpcStream(connection, peer))
       const { stream, frames } = rpcStream
       try {

@@ -37,6 +37,3 @@ export async function jsonOf<T>(response: Response): Promise<T> {
 }
 
 export const bucketPath = (name: string): string => `buckets/${encodeURIComponent(toRefName(name))}`
-
-export const base64Of = (bytes: Uint8Array): string =>
-  btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''))

@@ -5,7 +5,7 @@
 import { openLabel, sealLabel } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { withBlockCache } from '@cairn/client/internal'
-import { api, authorization, base64Of, jsonOf } from './api.ts'
+import { api, authorization, jsonOf } from './api.ts'
 import { assemble, OPAQUE } from './blobs.ts'
 import { linkTo } from './links.ts'
 import { type Cid, type Entry, type Listing, type ListOptions, listPath } from './listing.ts'
@@ -85,11 +85,11 @@ export function encryptedSource(client: Client, root: Cid, key: Uint8Array, mayS
       const { ciphertext = '' } = await api<{ ciphertext?: string }>('GET', await pathOf(cid))
       const text = await openLabel(key, cid, ciphertext)
       if (text === ciphertext) return undefined
-      return new Blob([Uint8Array.from(atob(text), (char) => char.charCodeAt(0))], OPAQUE)
+      return new Blob([Uint8Array.fromBase64(text)], OPAQUE)
     },
     async storeThumbnail({ cid = root }, jpeg) {
       if (!mayStore) return
-      const text = base64Of(new Uint8Array(await jpeg.arrayBuffer()))
+      const text = new Uint8Array(await jpeg.arrayBuffer()).toBase64()
       await api('POST', await pathOf(cid), { ciphertext: await sealLabel(key, cid, text) })
     }
   }

@@ -1,7 +1,7 @@
 /** Restores of trash entries, of a name's earlier states and of an object's versions. */
 import { checkNotLost, NULL_VERSION, type ObjectVersion, sealRequest, type TrashEntry } from '@cairn/blocks'
 import { counted, toRefName } from '@cairn/core'
-import { api, base64Of, bucketPath } from '../state/api.ts'
+import { api, bucketPath } from '../state/api.ts'
 import type { Cid } from '../state/listing.ts'
 import { trash as listedTrash, loadNames, type NameEntry, names } from '../state/names.ts'
 import { connected, reader } from '../state/unlock.ts'
@@ -117,7 +117,7 @@ export function restoreVersion(
       await api('POST', `${bucketPath(name)}/restore`, { key, versionId, ...condition })
     else {
       const change = { key, object: checkNotLost(version), ...condition }
-      const base64 = base64Of(await sealRequest(secret, toRefName(name), change))
+      const base64 = (await sealRequest(secret, toRefName(name), change)).toBase64()
       const request = base64.replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '')
       await api('POST', `${bucketPath(name)}/encrypted`, { request })
     }

@@ -82,8 +82,7 @@ export function sendOnLane(cluster: Cluster, ends: LaneEnds, message: LaneMessag
 }
 
 function laneOf(cluster: Cluster, ends: LaneEnds): Lane {
-  const lanes = openLanes.get(cluster) ?? new Map<string, Lane>()
-  openLanes.set(cluster, lanes)
+  const lanes = openLanes.getOrInsertComputed(cluster, () => new Map<string, Lane>())
   const boots = { from: cluster.nodes[ends.from]?.boot, to: cluster.nodes[ends.to]?.boot }
   const id = `${ends.from} ${ends.to} ${ends.owner} ${ends.priority} ${boots.from} ${boots.to}`
   const known = lanes.get(id)

@@ -263,8 +263,7 @@ function write(ledger: RefLedger, blocks: readonly string[], claims: TreeClaims)
   const { sequence, live, replicas } = claims
   if (!live) ledger.tombstones += blocks.length
   for (const block of blocks) {
-    const registers = ledger.blocks.get(block) ?? new Map()
-    ledger.blocks.set(block, registers)
+    const registers = ledger.blocks.getOrInsertComputed(block, () => new Map())
     const known = registers.get(claimantOf(claims))
     const next = { sequence, live, replicas }
     if (known === undefined || outranks(next, known)) registers.set(claimantOf(claims), next)

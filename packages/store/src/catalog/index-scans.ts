@@ -180,9 +180,6 @@ export async function readRun(open: OpenCursor, slot: number): Promise<Run> {
 
 /** Groups rows by slot, in ascending order. */
 export function bySlot(rows: [BlockKey, Row][]): Map<number, [BlockKey, Row][]> {
-  const slots = new Map<number, [BlockKey, Row][]>()
-  for (const row of rows.sort(([a], [b]) => slotOf(a) - slotOf(b))) {
-    if (!slots.get(slotOf(row[0]))?.push(row)) slots.set(slotOf(row[0]), [row])
-  }
-  return slots
+  rows.sort(([a], [b]) => slotOf(a) - slotOf(b))
+  return Map.groupBy(rows, ([key]) => slotOf(key))
 }

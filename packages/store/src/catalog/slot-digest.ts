@@ -83,8 +83,7 @@ class SortedDigest implements SlotDigest {
 
   add({ key, size, replicas, claims }: Fingerprinted): void {
     if (isUnclaimed(claims)) return
-    const group = this.#groups.get(replicas) ?? { blocks: 0, bytes: 0, parts: '', digest: undefined }
-    this.#groups.set(replicas, group)
+    const group = this.#groups.getOrInsert(replicas, { blocks: 0, bytes: 0, parts: '', digest: undefined })
     group.bytes += size
     group.parts += key + digestOf(claims)
     if (++group.blocks % PARTS_MAX !== 0) return

@@ -72,9 +72,7 @@ function isEither(set: DiskSet, slot: number, from: Disk, to: Disk): boolean {
 
 function byDestination(wanted: ReadonlyMap<number, Disk>): Map<Disk, number[]> {
   const groups = new Map<Disk, number[]>()
-  for (const [slot, to] of [...wanted].sort(([a], [b]) => a - b)) {
-    if (!groups.get(to)?.push(slot)) groups.set(to, [slot])
-  }
+  for (const [slot, to] of [...wanted].sort(([a], [b]) => a - b)) groups.getOrInsert(to, []).push(slot)
   return groups
 }
 

@@ -25,12 +25,7 @@ export function byDisk<I>(
   items: readonly I[],
   slotOfItem: (item: I) => number
 ): Map<Disk, I[]> {
-  const groups = new Map<Disk, I[]>()
-  for (const item of items) {
-    const disk = set.ownerOf(slotOfItem(item))
-    if (!groups.get(disk)?.push(item)) groups.set(disk, [item])
-  }
-  return groups
+  return Map.groupBy(items, (item) => set.ownerOf(slotOfItem(item)))
 }
 
 export class Writes {

@@ -224,8 +224,7 @@ async function replaySegments(
     const durable = await durableEnd(recovery, { segment, from, size: found })
     const size =
       segment === last ? await repairTail(recovery, { segment, from: durable, size: found }) : found
-    const known = segments.get(segment) ?? { size, live: 0, sealed: segment !== last, scrubbedAtMs: 0 }
-    segments.set(segment, known)
+    const known = segments.getOrInsert(segment, { size, live: 0, sealed: segment !== last, scrubbedAtMs: 0 })
     for await (const group of scanSegment({ ...recovery, segment, from, size })) {
       progress.blocks += group.record.blocks.length
       recovery.onProgress?.({ ...progress, bytes: progress.bytes + group.record.offset })
