@@ -10,6 +10,7 @@ import {
   peersOf,
   randomFiles,
   untilConnected,
+  untilHealthy,
   untilOffline
 } from './scenario/network.ts'
 import { SECOND, type Simulation, simulate } from './scenario/simulate.ts'
@@ -136,6 +137,42 @@ test('an idle name keeps its quorum when two friends are restored one after the 
       }
     }
     await laptop.cairn('rm letters')
+  }))
+
+test('status reports the names, also a removed one, that two restored friends leave without a quorum', () =>
+  simulate(SEED, async (sim) => {
+    const [server, desktop, laptop] = [sim.host('server'), sim.host('desktop'), sim.host('laptop')]
+    await formFriendsNetwork(
+      sim,
+      [server, desktop, laptop].map((host) => [host, SPACE])
+    )
+    laptop.writeFiles('/letters', randomFiles(sim, 'letter', 1, 2_000))
+    const put = (name: string) => laptop.cairn(`put /letters --name ${name} --no-encrypt`)
+    for (const name of ['letters', 'drafts']) await put(name)
+    await laptop.cairn('rm drafts --permanent')
+    await laptop.shutDown()
+    for (const host of [desktop, server]) {
+      await host.shutDown()
+      const snapshot = host.machine.disk.snapshot()
+      for (const disk of [undefined, snapshot]) {
+        if (disk !== undefined) host.replaceDisk(disk)
+        await host.start('start')
+        await untilConnected(sim, [server, desktop])
+        await sim.sleep(15 * SECOND)
+      }
+    }
+    await laptop.start('start')
+    await untilConnected(sim, sim.hosts)
+    await sim.sleep(30 * SECOND)
+
+    const { stdout } = await laptop.cairn('status', { exit: 6, prints: /were restored or damaged/ })
+    for (const name of ['letters', 'drafts']) {
+      const advice = new RegExp(`${name}: no quorum \\(1 of 3 voters can vote.*run: cairn (.*)`).exec(stdout)
+      assert.ok(advice, stdout)
+      await laptop.cairn(`${advice![1]} --yes`)
+      await put(name)
+    }
+    await untilHealthy(sim, laptop)
   }))
 
 test.run()

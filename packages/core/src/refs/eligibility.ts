@@ -86,6 +86,19 @@ export function canVote(refs: Refs, peer: PeerId, id: string): boolean {
   return !hasLostState(refs, id) && (local === undefined || !isBelowFloor(local))
 }
 
+/**
+ * The ids of these owners' refs on whose next record this node may not vote. Sorted, so that the truncated
+ * lists of several nodes overlap.
+ */
+export function barredRefs({ voter, table }: Refs, owners: readonly PeerId[]): string[] {
+  const isBarred = (id: string): boolean => {
+    const local = table.stored.get(id)
+    const owner = local?.entry.best?.record.owner
+    return local !== undefined && owner !== undefined && owners.includes(owner) && isBelowFloor(local)
+  }
+  return [...(voter.catchUp?.blocked ?? [])].filter(isBarred).sort()
+}
+
 /** The nodes that count in no quorum until they have caught up, this one included. They may be offline. */
 export function catchingUp({ voter, table }: Refs): PeerId[] {
   const others = [...voter.witnesses].flatMap(([peer, { isBehind }]) => (isBehind ? [peer] : []))

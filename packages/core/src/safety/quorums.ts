@@ -30,13 +30,13 @@ export function isConfirmedProblem(found: RefProblem, hasAnswered: (peer: PeerId
 }
 
 /**
- * @param isGone whether a node has left or was forgotten. Only such voters count against a name that was
- * removed, or whose creation was never committed: they block its next use.
+ * @param isGone whether a voter has lost its vote for good, such as one that was forgotten. Only such voters
+ * count against a name that was removed, or whose creation was never committed: they block its next use.
  */
 export function refProblems(
   refs: Iterable<{ entry: RefEntry }>,
   canVote: (peer: PeerId, id: string) => boolean,
-  isGone: (peer: PeerId) => boolean = () => false
+  isGone: (peer: PeerId, id: string) => boolean = () => false
 ): RefProblem[] {
   const problems: RefProblem[] = []
   for (const { entry } of refs) {
@@ -52,7 +52,7 @@ export function refProblems(
     const lost = groups.find((group) => !hasMajorities([group], counts))
     const voters = lost ?? electorate
     const ref = { owner, name, voters: voters.length, offline: voters.filter((peer) => !counts(peer)) }
-    if (lost !== undefined && (exists || !hasMajorities([lost], (peer) => !isGone(peer))))
+    if (lost !== undefined && (exists || !hasMajorities([lost], (peer) => !isGone(peer, entry.id))))
       problems.push({ ...ref, problem: 'no-quorum' })
     // The directory has no content that a fork could hold: its names are merged by anti-entropy.
     if (entry.forks.length > 0 && !isDirectory) problems.push({ ...ref, problem: 'fork' })

@@ -1,7 +1,7 @@
 /**
  * Network-wide report of names and buckets that have no quorum or an unresolved fork. Each node stores only
- * some refs, so the report is the union of what all online nodes find. In a public network a node reports
- * its own names and those of its siblings, all of which it stores.
+ * some refs, so the report is the union of what all online nodes find. Outside a private network a node
+ * reports its own names and those of its siblings, all of which it stores.
  */
 
 import {
@@ -43,11 +43,15 @@ import { otherNodes } from '../blocks/lost-blocks.ts'
 import { lockoutText } from '../shell/exclusion.ts'
 import { onlineNodes, type QueryDeps, queryNodes, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
+import { barredVoters, type IsBarred, serveBarredRefs } from './barred-voters.ts'
 import { lostRelayOf } from './connectivity.ts'
 
 export type NameStatusDeps = QueryDeps & Pick<Shell, 'privateNetwork' | 'home' | 'siblings' | 'crypto'>
 
-type ProblemSearch = (...args: [...Parameters<typeof abstentions>, (peer: PeerId) => boolean]) => RefProblem[]
+interface Search {
+  find?: (...args: [...Parameters<typeof abstentions>, isGone: IsBarred]) => RefProblem[]
+  isBarred?: IsBarred | undefined
+}
 
 /** Problems in one node's answer and in the report. An answer of this many fits one RPC message. */
 export const PROBLEMS_MAX = 400
@@ -70,20 +74,25 @@ const PROBLEMS = {
 const ABSTENTIONS = { ...PROBLEMS, subject: 'ref-abstentions' }
 
 export function serveNameStatus(shell: NameStatusDeps): void {
-  if (!shell.claimer.shared) return
+  if (!shell.claimer.shared) {
+    serveBarredRefs(shell)
+    return
+  }
   serveQuery(shell, PROBLEMS, (without) => localProblems(shell, without).slice(0, PROBLEMS_MAX))
   serveQuery(shell, ABSTENTIONS, (without) => localAbstentions(shell, without).slice(0, PROBLEMS_MAX))
 }
 
 function localAbstentions(shell: NameStatusDeps, without: readonly PeerId[]): RefProblem[] {
-  return shell.core.refs.voter.catchUp === undefined ? [] : localProblems(shell, without, abstentions)
+  return shell.core.refs.voter.catchUp === undefined
+    ? []
+    : localProblems(shell, without, { find: abstentions })
 }
 
 /** @param without nodes to treat as offline */
 function localProblems(
   shell: NameStatusDeps,
   without: readonly PeerId[],
-  find: ProblemSearch = refProblems
+  { find = refProblems, isBarred = () => false }: Search = {}
 ): RefProblem[] {
   const online = new Set(onlineNodes(shell).filter((id) => !without.includes(id)))
   const gone = new Set([...missedMembers(shell.core.membership).map(({ id }) => id), ...without])
@@ -93,8 +102,12 @@ function localProblems(
   const current = [...refs.table.stored.values()].filter(({ entry }) => {
     return entry.forks.length > 0 || isStoredBy(refs.table, holders, entry.id, shell.id)
   })
-  const isGone = (peer: PeerId) => refs.roster?.nodes.has(peer) === false
-  const all = find(current, (peer, id) => online.has(peer) && canVote(refs, peer, id), isGone)
+  const roster = refs.roster ?? refs.friends?.roster
+  const all = find(
+    current,
+    (peer, id) => online.has(peer) && canVote(refs, peer, id) && !isBarred(peer, id),
+    (peer, id) => roster?.nodes.has(peer) === false || isBarred(peer, id)
+  )
   // Only its owner can update or recover a name that belongs to one node's key.
   if (shell.claimer.shared) return all.filter(({ owner }) => !gone.has(owner))
   return all.filter((one) => one.owner === shell.id || isBlockedSiblingName(shell, one))
@@ -117,9 +130,10 @@ export async function nameProblems(
   shell: NameStatusDeps,
   without: readonly PeerId[] = []
 ): Promise<{ problems: NameProblem[]; silent: PeerId[] }> {
-  const [{ answers, silent: unreported }, abstaining] = await Promise.all([
+  const [{ answers, silent: unreported }, abstaining, isBarred] = await Promise.all([
     queryNodes(shell, PROBLEMS, [...without]),
-    queryNodes(shell, ABSTENTIONS, [...without])
+    queryNodes(shell, ABSTENTIONS, [...without]),
+    shell.claimer.shared ? undefined : barredVoters(shell)
   ])
   const silent = [...new Set([...unreported, ...abstaining.silent])]
   const hasAnswered = (peer: PeerId) => (peer === shell.id || answers.has(peer)) && !without.includes(peer)
@@ -133,7 +147,7 @@ export async function nameProblems(
   const blocked = blockedByAbstentions(
     [...abstaining.answers.values(), localAbstentions(shell, without)].flat()
   )
-  const found = [...reported, ...localProblems(shell, without), ...blocked]
+  const found = [...reported, ...localProblems(shell, without, { isBarred }), ...blocked]
   const distinct = new Map(found.map((one) => [`${one.problem} ${one.name} ${one.owner}`, one]))
   const sorted = [...distinct].sort(([a], [b]) => (a < b ? -1 : 1)).slice(0, PROBLEMS_MAX)
   return { problems: sorted.map(([, one]) => describe(shell, one, without)), silent }
@@ -184,11 +198,16 @@ function missingVotes(
   const behind = offline.filter((peer) => online.includes(peer))
   const count = `${voters - offline.length} of ${counted(voters, 'voter')}`
   if (behind.length === 0) return `(${count} online). ${outageAdvice(shell, down, without)}`
+  const names = behind.map(shell.nameOf).join(', ')
+  if (!shell.claimer.shared) {
+    // Only a record that the other voters commit lets these vote again.
+    const remedy = 2 * behind.length >= voters ? 'To continue' : outageAdvice(shell, down, without)
+    return `(${count} can vote; ${names} lost votes in a restore or by damage). ${remedy}`
+  }
   // Any offline node may have a proposal with a vote that the restored nodes have forgotten.
   const others = otherNodes(shell).offline
   const awaited = others.length > 0 ? others : down
   const remedy = awaited.length === 0 ? 'If that does not end' : outageAdvice(shell, awaited, without)
-  const names = behind.map(shell.nameOf).join(', ')
   return `(${count} can vote; ${names} must first catch up with the others). ${remedy}`
 }
 
