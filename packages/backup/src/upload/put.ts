@@ -62,7 +62,8 @@ export interface StartedPut {
 export function putOptionsOf({ context, options, encrypt }: Job, hooks: RefHooks): PutOptions {
   const { ack, digests, hash, name, expect, replicas, keep, lifetime, isBackup: backup } = options
   const { chunker, parent, onReceipt } = options
-  const terms = omitUndefined({ replicas, keep, lifetimeMs: lifetime, backup })
+  const pendingRoot = options.pendingState?.root
+  const terms = omitUndefined({ replicas, keep, lifetimeMs: lifetime, backup, pendingRoot })
   return {
     ack,
     signal: context.signal,

@@ -16,6 +16,8 @@ export type RefToPoint = RefSetOptions & {
   name: string
   /** The root will also be pinned as a state of the backup with this name, so the upload claims for both. */
   backup?: boolean
+  /** A root to which this writer may point the name meanwhile. It is not taken for that of another node. */
+  pendingRoot?: CID | undefined
   /** Returns the final metadata, for values that are known only once the content is stored. */
   amend?: (metadata: Ref['metadata'], update: RefUpdate) => Promise<Ref['metadata']>
   /**
@@ -52,7 +54,7 @@ export interface RefSetResult {
 
 export async function pointRef(
   { refs, ...deps }: PointDependencies,
-  { name, signal, amend, backup, fallbackTitle: _, ...options }: RefToPoint,
+  { name, signal, amend, backup, pendingRoot, fallbackTitle: _, ...options }: RefToPoint,
   { root, state, sentBytes }: { root: UploadRoot; state: StateCheck; sentBytes: number }
 ): Promise<RefSetResult> {
   const found = await currentRef(refs, name, signal)
@@ -78,7 +80,7 @@ export async function pointRef(
   })
   const replaced = await retainOverwritten(
     deps,
-    { before, ref, writer },
+    { before, ref, overwritten: foreignState(before, ref, { writer, pendingRoot }) },
     { ...options, signal, now: root.cid, isBackup: backup === true }
   )
   await state.finish(before, ref)
@@ -88,10 +90,9 @@ export async function pointRef(
 /** Pins the version that an update has replaced, unless the caller means to discard it. */
 async function retainOverwritten(
   deps: RetentionDependencies,
-  { before, ref, writer }: { before: Ref | undefined; ref: Ref; writer: string | undefined },
+  { before, ref, overwritten }: { before: Ref | undefined; ref: Ref; overwritten: Ref | undefined },
   { now, signal, isBackup, ...options }: RefSetOptions & { now: UploadRoot['cid']; isBackup: boolean }
 ): Promise<Replaced | undefined> {
-  const overwritten = foreignState(before, ref, writer)
   // The caller of a compare-and-swap knows which state it replaces.
   if (overwritten !== undefined && options.ifSequence === undefined && options.ifMatch === undefined)
     return await retainReplaced(deps, overwritten, { now, signal, foreign: true, isBackup })
@@ -105,9 +106,14 @@ async function retainOverwritten(
  * The state that an update replaced, if another node wrote it. A root that differs from the one read before
  * the update comes from a concurrent writer, as when several machines run the same cron job.
  */
-function foreignState(before: Ref | undefined, after: Ref, writer: string | undefined): Ref | undefined {
+function foreignState(
+  before: Ref | undefined,
+  after: Ref,
+  { writer, pendingRoot }: { writer: string | undefined; pendingRoot: CID | undefined }
+): Ref | undefined {
   const [last] = after.history
-  if (last?.root === undefined || last.root.equals(after.root)) return undefined
+  if (last?.root === undefined || last.root.equals(after.root) || last.root.equals(pendingRoot))
+    return undefined
   if (before?.root?.equals(last.root) !== true) return { ...after, ...last }
   return (writerOf(before) ?? writer) === writer ? undefined : before
 }

@@ -95,6 +95,24 @@ inside('one changed file among many does not count as a replacement, but differe
   })
 )
 
+inside("a backup that overtakes the publication of its own pending state takes it for no other node's", () =>
+  withNode(async ({ client }) => {
+    const folder = (content: string) => [{ path: 'letter', content: content.repeat(1_000) }]
+    const { cid: pendingRoot } = await client.putDir(folder('pending'))
+    const overtake = async (name: string, known: { pendingRoot?: typeof pendingRoot }) => {
+      await client.putDir(folder('first'), { ref: { name, keep: 0 } })
+      const amend = async (metadata: Record<string, string>) => {
+        await client.refs.set(name, pendingRoot)
+        return metadata
+      }
+      const ref = { name, keep: 0, backup: true, amend, ...known }
+      return (await client.putDir(folder('latest'), { ref })).replaced
+    }
+    assert.is(await overtake('own', { pendingRoot }), undefined)
+    assert.is((await overtake('shared', {}))?.foreign, true)
+  })
+)
+
 inside('a folder pinned later has the same size as its put', () =>
   withNode(async ({ client }) => {
     const files = [
