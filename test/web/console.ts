@@ -133,7 +133,7 @@ for (const screen of ['desktop', 'phone'] as const) {
       const flow = async (page: Page): Promise<void> => {
         await link(page, 'docs').waitFor()
         assert.is(await page.evaluate(() => isSecureContext), false)
-        await page.getByText('Everything is safe').waitFor()
+        await page.getByText('One copy only').waitFor()
         assert.ok(await showsFirstEntry(page))
         await review(page, 'files')
         await choose(page, 'Show copies', 'docs')

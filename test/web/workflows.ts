@@ -141,7 +141,7 @@ page(
     await client.putDir(files, { ref: { name: 'folder' } })
     const { token: reading } = await client.tokens.add({ may: ['read'] })
     await inBrowser(await client.page(), async ({ page }) => {
-      await page.getByText('Everything is safe').waitFor()
+      await page.getByText('One copy only').waitFor()
       for (const name of names) {
         await choose(page, 'Remove', name)
         await finish(page, `Remove "${name}"?`, 'Cancel')
@@ -173,7 +173,7 @@ page(
       await page.goto(`${url}/${encodeURIComponent(`${attack}.html`)}`) // as a recipient of the link would
       await page.waitForLoadState('networkidle')
       await page.goto(node.url)
-      await page.getByText('Everything is safe').waitFor()
+      await page.getByText('One copy only').waitFor()
       await kill([node])
       await page.getByText(/^This page could not be updated since/).waitFor()
     })

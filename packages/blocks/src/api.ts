@@ -97,6 +97,8 @@ export interface Safety {
   byCopies: number[]
   /** The corresponding byte counts, where known. */
   bytesByCopies: number[]
+  /** Blocks that were stored with one copy, and so lack none. Absent if there are none. */
+  singleCopyBlocks?: number | undefined
   /** Under-replicated blocks that are being repaired or are queued for repair. */
   repairing: { blocks: number; bytes: number }
   /** Estimated seconds until every block is fully replicated, if known. */

@@ -1,9 +1,17 @@
 /** The sentences about the user's backups: where their latest states are, and how their schedules run. */
 import { counted, fromRefName, sized } from '@cairn/core'
-import { capitalized, goneMachines, machinesText, namesOf, nextCopyOf, sleepers } from './machines.ts'
+import {
+  capitalized,
+  goneMachines,
+  hasSingleCopies,
+  machinesText,
+  namesOf,
+  nextCopyOf,
+  sleepers
+} from './machines.ts'
 import type { Copies, CountedBackup, ScheduleState, Summary, SummaryInput } from './types.ts'
 import { unscheduledFindings } from './unscheduled.ts'
-import { backupText, nameList, shortName, spelled, timeText } from './wording.ts'
+import { backupText, nameList, ONE_COPY, shortName, spelled, timeText } from './wording.ts'
 
 /** The share of the quota from which it is nearly full, as for the alert. */
 const NEARLY_FULL = 0.9
@@ -45,12 +53,12 @@ function copyFinding(input: SummaryInput, backup: CountedBackup, subject: string
   if (copies.elsewhere > 0) {
     const text = `${it} is on ${whereText(input, backup, copies)}.${more}`
     const tone = advice ? 'warn' : isComplete ? 'calm' : 'busy'
-    const isAllSafe = isComplete && input.status.verdict === 'healthy'
+    if (replicas === 1) return { tone, title: ONE_COPY, text }
+    const isAllSafe = isComplete && input.status.verdict === 'healthy' && !hasSingleCopies(input)
     return { tone, title: isAllSafe ? 'Everything is safe' : 'Your backup is safe', text, ...advice }
   }
   const text = `${it} would not survive the loss of ${sourceText(input, backup)}`
-  if (isComplete)
-    return { tone: 'warn', title: 'One copy only', text: `${text}: it is set to have one copy.` }
+  if (isComplete) return { tone: 'warn', title: ONE_COPY, text: `${text}: it is set to have one copy.` }
   const title = 'Your backup is not safe yet'
   if (advice) return { tone: 'bad', title, text: `${text}.${more}`, ...advice }
   return { tone: 'warn', title, text: `${text} yet.${more}` }

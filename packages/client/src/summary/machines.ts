@@ -9,6 +9,8 @@ const stores = ({ capacity }: PeerInfo): boolean => capacity > 0
 export const namesOf = (peers: readonly PeerInfo[]): string[] =>
   peers.map(({ name }) => name ?? 'a machine without a name')
 
+export const onlineMachines = ({ peers }: Network): PeerInfo[] => peers.filter(isOnline)
+
 export const sleepers = ({ peers }: Network): PeerInfo[] => peers.filter(({ asleep }) => asleep)
 
 /** The offline machines whose copies do not count. */
@@ -16,6 +18,12 @@ export const goneMachines = ({ peers }: Network): PeerInfo[] =>
   peers.filter(({ state, asleep }) => state === 'dead' && !asleep)
 
 export const isAmongFriends = ({ status }: Network): boolean => status.people !== undefined
+
+/** Whether some of the user's data is set to have one copy. Among friends, the count includes that of others. */
+export function hasSingleCopies(network: Network): boolean {
+  const { wanted, singleCopyBlocks = 0 } = network.status
+  return wanted === 1 || (singleCopyBlocks > 0 && !isAmongFriends(network))
+}
 
 /** Whether this machine knows others, and reaches none. */
 export function isIsolated({ peers }: Network): boolean {

@@ -7,16 +7,18 @@ import { isStuck, lostVoters } from './diagnosis.ts'
 import {
   addMachine,
   goneMachines,
+  hasSingleCopies,
   isAmongFriends,
   isIsolated,
   machinesText,
   namesOf,
   nextCopyOf,
+  onlineMachines,
   sleepers,
   storingMachines
 } from './machines.ts'
 import type { Action, Network, Summary, SummaryInput } from './types.ts'
-import { nameList, spelled } from './wording.ts'
+import { nameList, ONE_COPY, spelled } from './wording.ts'
 
 function bad(title: string, text: string, action: string, subject: Action['subject'] = 'details'): Summary {
   return { tone: 'bad', title, text, action: { text: action, subject } }
@@ -80,10 +82,13 @@ function quorumFinding(network: Network, blocked: readonly NameProblem[]): Summa
   const asleep = new Set(namesOf(sleepers(network)))
   const stuck = blocked.filter((one) => isStuck(one, asleep))
   if (stuck.length > 0) {
-    const names = nameList(
-      stuck.flatMap((one) => lostVoters(one, asleep)),
-      'and'
-    )
+    const online = namesOf(onlineMachines(network))
+    const offline = stuck.flatMap((one) => lostVoters(one, asleep)).filter((name) => !online.includes(name))
+    if (offline.length === 0) {
+      const text = 'Too many of the machines that manage it were restored or damaged.'
+      return bad('Some data is unavailable', text, 'Follow the details.')
+    }
+    const names = nameList(offline, 'and')
     // A lockout or a lost relay has another remedy.
     const action = stuck.every(({ command }) => command.includes('recover'))
       ? `Switch ${names} on. After a permanent loss, follow the details.`
@@ -111,6 +116,11 @@ export function storageFinding(input: SummaryInput): Summary {
     return { tone: 'warn', title, text, action: addMachine(input) }
   }
   if (verdict === 'healthy') {
+    if (hasSingleCopies(input)) {
+      const subject = wanted === 1 ? 'Data in this network' : 'Some data'
+      const text = `${subject} is set to have one copy, and would not survive the loss of its disk.`
+      return { tone: 'calm', title: ONE_COPY, text }
+    }
     const text = 'All stored data has as many copies as it should.'
     return { tone: 'calm', title: 'Everything is safe', text }
   }

@@ -3,7 +3,7 @@
  * `cairn status`. It is the most urgent of the findings, and never contains an encrypted or internal name.
  */
 import { copyFindings, runFindings } from './backup-findings.ts'
-import { isAmongFriends } from './machines.ts'
+import { hasSingleCopies, isAmongFriends } from './machines.ts'
 import {
   causeFindings,
   diskFindings,
@@ -67,7 +67,7 @@ function withoutBackup(input: SummaryInput): Summary {
   const storage = storageFinding({ ...input, isEmpty })
   if (bytes === 0) return storage // a server that only relays
   if (isEmpty) return NO_BACKUP
-  const title = storage.tone === 'calm' ? 'Your files are safe' : storage.title
+  const title = storage.tone === 'calm' && !hasSingleCopies(input) ? 'Your files are safe' : storage.title
   return { ...storage, title, text: `${storage.text} You have no backup yet.` }
 }
 

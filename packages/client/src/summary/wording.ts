@@ -9,6 +9,9 @@ const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ')
 const NAMES_MAX = 3
 const NAME_CHARS_MAX = 40
 
+/** The title for data that has all its copies, if that is one. */
+export const ONE_COPY = 'One copy only'
+
 /** `two other machines` */
 export function spelled(n: number, one: string, many = `${one}s`): string {
   return `${NUMBERS[n] ?? grouped(n)} ${n === 1 ? one : many}`

@@ -127,6 +127,19 @@ test('the sentence says where the latest backup is, and what a missing copy wait
   assert.match(amongFriends({ verdict: 'lost' }, GONE, has(0, 0)), /^bad: Parts of your backup .* > Run the/)
 })
 
+test('data that is set to have one copy is never called safe', () => {
+  const titleOf = (status: Partial<NodeStatus>, ...fields: Partial<SummaryInput>[]) =>
+    summarize(inputOf(status, ...fields))[0].title
+  const single = { wanted: 1, byCopies: [0, 10] }
+  assert.match(textOf(single), /Data in this network is set to have one copy, and would not survive/)
+  assert.match(textOf({ singleCopyBlocks: 2 }), /Some data is set to have one copy/)
+  assert.is(titleOf(single), 'One copy only')
+  assert.is(titleOf({ ...FRIENDS, ...single }), 'One copy only')
+  assert.is(titleOf({}, { backups: [backup({ total: 1, elsewhere: 1 }, { replicas: 1 })] }), 'One copy only')
+  assert.is(titleOf({ singleCopyBlocks: 2 }, has(3, 2)), 'Your backup is safe')
+  assert.is(titleOf({ ...FRIENDS, singleCopyBlocks: 2 }), 'Your files are safe', "they may be a friend's")
+})
+
 const withoutSpaceOn = (name: string) => (peer: PeerInfo) =>
   peer.name === name ? { ...peer, capacity: 0 } : peer
 

@@ -169,7 +169,14 @@ function safetyFromSurvey(
       : whatIfReason(shell, without, { short: lacking, wanted, fewer, silent })
   const repairing = { blocks: short, bytes }
   const { blocks } = tally
-  const total = { blocks, bytes: tally.bytes, byCopies, bytesByCopies }
+  const single = tally.enough.find(({ copies }) => copies === 1)
+  const total = {
+    blocks,
+    bytes: tally.bytes,
+    byCopies,
+    bytesByCopies,
+    ...(single && { singleCopyBlocks: single.blocks })
+  }
   const absent = absentNodes(shell)
   const sleep = { ...(unavailable && { unavailable }), ...(absent.length > 0 && { absent }) }
   return { verdict, reason, wanted, ...total, repairing, etaSeconds: undefined, ...sleep }

@@ -38,6 +38,7 @@ const safety = {
   bytes: number,
   byCopies: z.array(number).describe('blocks with 0 copies, with 1, …'),
   bytesByCopies: z.array(number),
+  singleCopyBlocks: number.optional().describe('blocks that were stored with one copy'),
   repairing: z.object({ blocks: number, bytes: number }),
   etaSeconds: number.optional(),
   areBlocksHealthy: z.literal(true).optional().describe('only nameProblems keep the verdict from healthy'),

@@ -120,6 +120,7 @@ safety(
     }
     const all = 'healthy,every block has 3 copies, except 3 that were stored with fewer,0,0,0,5'
     for (const node of net.nodes) await eventually(async () => (await reported(node)) === all, 'as it is')
+    assert.is((await net.at(0).status()).singleCopyBlocks, 3)
     const without = net.nodes.map(({ id }) => `node:${id}`).slice(0, 2)
     assert.match((await net.at(2).status({ without })).reason, /fewer than 3|no copy left/)
   })
