@@ -34,7 +34,7 @@ const KINDS = {
   UNSAFE_PATH: { status: 422, exit: 7, retryable: false },
   /** The requested content, name or file does not exist. */
   NOT_FOUND: { status: 404, exit: 4, retryable: false },
-  /** No reachable node delivered a block; it may be on a node that is offline. */
+  /** No reachable node delivered a block. It may be on a node that is offline, or it may be lost. */
   NO_PROVIDER: { status: 504, exit: 5, retryable: true },
   /** Stored data was lost together with every node that had it. */
   DATA_LOST: { status: 500, exit: 7, retryable: false },
