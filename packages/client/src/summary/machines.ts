@@ -19,7 +19,7 @@ export const goneMachines = ({ peers }: Network): PeerInfo[] =>
 
 export const isAmongFriends = ({ status }: Network): boolean => status.people !== undefined
 
-/** Whether some of the user's data is set to have one copy. Among friends, the count includes that of others. */
+/** Whether data of the user is set to have one copy. Among friends, the count includes other people's. */
 export function hasSingleCopies(network: Network): boolean {
   const { wanted, singleCopyBlocks = 0 } = network.status
   return wanted === 1 || (singleCopyBlocks > 0 && !isAmongFriends(network))

@@ -35,8 +35,8 @@ export async function barredVoters(shell: QueryDeps & Pick<Shell, 'siblings'>): 
     if (record !== undefined && owners.includes(record.owner))
       for (const voter of record.electorate) voters.add(voter)
   }
-  const asked = onlineNodes(shell).filter((peer) => peer !== shell.id && voters.has(peer))
-  const { answers } = await queryNodes(shell, BARRED, owners, asked)
+  const queried = onlineNodes(shell).filter((peer) => peer !== shell.id && voters.has(peer))
+  const { answers } = await queryNodes(shell, BARRED, owners, queried)
   answers.set(shell.id, barredRefs(refs, owners))
   const barred = new Map([...answers].map(([peer, ids]) => [peer, new Set(ids)]))
   return (peer, id) => barred.get(peer)?.has(id) === true
