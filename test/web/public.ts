@@ -39,6 +39,10 @@ test("an upload asks for the phrase and is encrypted; another owner's name needs
         await link(page, 'hello.txt').waitFor()
         assert.is((await mine.nameState('hello.txt'))?.encrypted, true)
         assert.is(await (await mine.get('hello.txt')).text(), 'hello')
+        await page
+          .getByRole('row', { name: /hello\.txt/ })
+          .getByText('5 B', { exact: true })
+          .waitFor()
         assert.is(await link(page, 'theirs').count(), 0)
         await page.evaluate(`location.hash = '#/name/${key.id}/theirs'`)
         await link(page, 'a.txt').waitFor()

@@ -1,5 +1,5 @@
 /** The table of the names and pins of one section. */
-import { type BucketUsage, readNode } from '@cairn/blocks'
+import { type BucketUsage, createOpener, readNode } from '@cairn/blocks'
 import { fieldOf, hasField, lastEdit } from '@cairn/core'
 import { Archive, Database, Lock, Network } from 'lucide'
 import type { ComponentChildren } from 'preact'
@@ -12,7 +12,7 @@ import { type Row, Table, type TableProps } from '../controls/table.tsx'
 import { showHolders } from '../network/holders.tsx'
 import { RAW_CODEC } from '../state/listing.ts'
 import { listed, lockedByWriter, type NameEntry, names, namesError } from '../state/names.ts'
-import { isOwner, node } from '../state/state.ts'
+import { encryptionKey, isOwner, node } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { hashOf, type Section } from '../text/route.ts'
 import { downloadRoots } from './download.ts'
@@ -31,6 +31,8 @@ interface Details {
   isFolder: boolean
   isEncrypted: boolean
   usage: BucketUsage | undefined
+  /** Bytes of the files in an encrypted tree, which the nodes know only as it is stored. */
+  plainBytes: number | undefined
 }
 
 export type NameRow = NameEntry & Row & Partial<Details>
@@ -57,7 +59,10 @@ async function inspect({ root, ref, bytes }: NameEntry, signal: AbortSignal): Pr
       (await typeOfRoot) === 'bucket'
     return isBucket ? await client.bucket(ref.name).usage({ signal }) : undefined
   }
+  const secrets = encryptionKey.value === undefined ? [] : [encryptionKey.value]
+  const opener = createOpener((cid) => client.getBlock(cid, { signal }), secrets)
   const results = await Promise.allSettled([
+    secrets.length > 0 && opener.head(root).then((head) => ({ plainBytes: head?.size })),
     client.isEncrypted(root, { signal }).then((isEncrypted) => ({ isEncrypted })),
     typeOfRoot.then((type) => ({ isFolder: type !== 'file' })),
     measure().then((usage) => ({ usage }))
@@ -94,7 +99,7 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
       ...known,
       href: hashOf(entry.route),
       icon: iconOf(section, { ...entry, ...known }),
-      size: entry.bytes ?? known.usage?.bytes,
+      size: known.plainBytes ?? entry.bytes ?? known.usage?.bytes,
       modifiedMs: entry.putMs ?? replacedMsOf(entry),
       remark: remarkOf?.({ ...entry, usage: known.usage })
     }
