@@ -228,7 +228,7 @@ class ThreadDigester implements Digester {
       const job = { stream: 0, bytes, ends: ends.map(({ at }) => at) }
       const answers = await Promise.all(
         this.#workers.map(async ({ worker, names }) => {
-          const algorithms = isFirst ? names.map((name) => ({ name })) : undefined
+          const algorithms = isFirst ? names : undefined
           return { names, hex: await worker.run({ ...job, algorithms }) }
         })
       )

@@ -1,20 +1,23 @@
 /**
  * Streaming checksums of uploads: the MD5 for S3 ETags, and client-supplied checksums. They would dominate
- * the event loop, so they run in two threads: one for MD5, the slowest, and one for the rest.
+ * the event loop, so they run in two threads: one for MD5, the slowest, and one for the rest. A thread
+ * cannot import a library, so the CRCs that Node lacks run inline, at 0.9 ms per MiB.
  */
 import { createHash } from 'node:crypto'
 import zlib from 'node:zlib'
-import { CRC32, CRC32C, CRC64NVME, type CrcProgram, crcBy, crcProgram } from './crc.ts'
+import { CRC32, CRC32C, CRC64NVME } from './crc.ts'
 import { HashPool } from './pool.ts'
+import { isWasmCrc, loadWasmCrc, type WasmCrcName } from './wasm-crcs.ts'
 import type { HashWorker } from './worker.ts'
-import { type Sum, type SumName, sumFactory } from './worker-main.ts'
+import { type NodeSumName, type Sum, sumFactory } from './worker-main.ts'
 
-export type { Sum, SumName }
+export type { Sum }
+export type SumName = NodeSumName | WasmCrcName
 
 /** The running checksum of one file. It must be ended exactly once, even on failure. */
 export interface RunningSum {
   /**
-   * Bytes in shared memory are read where they are: they must not change until the promise resolves.
+   * The bytes are read where they are: they must not change until the promise resolves.
    * @param isLast nothing follows, which saves `end` a message to the thread
    */
   add(bytes: Uint8Array, isLast?: boolean): Promise<void>
@@ -25,15 +28,11 @@ export interface RunningSum {
 /** The CRC variants, by name. */
 export const CRCS = { crc32: CRC32, crc32c: CRC32C, crc64nvme: CRC64NVME } as const
 
-function programOf(name: SumName): CrcProgram | undefined {
-  return name === 'crc32c' || name === 'crc64nvme' ? crcProgram(CRCS[name]) : undefined
-}
+const startSum = sumFactory({ createHash }, zlib)
 
-const startSum = sumFactory({ createHash }, zlib, crcBy)
-
-/** An inline checksum, for short inputs. */
-export function createSum(name: SumName): Sum {
-  return startSum({ name, program: programOf(name) })
+/** Resolves with a function that starts an inline checksum, for short inputs. */
+export async function loadSum(name: SumName): Promise<() => Sum> {
+  return isWasmCrc(name) ? await loadWasmCrc(name) : () => startSum(name)
 }
 
 /** Up to this size, a checksum costs the event loop little more than a message to a thread and back. */
@@ -42,8 +41,17 @@ const INLINE_BYTES_MAX = 128 * 1024
 const threads = new HashPool(2)
 let lastStream = 0
 
-/** Starts a checksum in a worker thread, or inline if the first chunk is short. */
 export function openSum(name: SumName = 'md5'): RunningSum {
+  return isWasmCrc(name) ? openWasmCrc(name) : openNodeSum(name)
+}
+
+function openWasmCrc(name: WasmCrcName): RunningSum {
+  const sum = loadWasmCrc(name).then((start) => start())
+  return { add: async (bytes) => (await sum).update(bytes), end: async () => (await sum).digest() }
+}
+
+/** Runs in a worker thread, or inline if the first chunk is short. */
+function openNodeSum(name: NodeSumName): RunningSum {
   const stream = lastStream++
   let inline: Sum | undefined
   let thread: HashWorker | undefined
@@ -52,9 +60,9 @@ export function openSum(name: SumName = 'md5'): RunningSum {
   return {
     async add(bytes, isLast = false) {
       if (isClosed) return // the upload was abandoned while more data arrived
-      if (thread === undefined && bytes.length <= INLINE_BYTES_MAX) inline ??= createSum(name)
+      if (thread === undefined && bytes.length <= INLINE_BYTES_MAX) inline ??= startSum(name)
       if (inline !== undefined) return inline.update(bytes)
-      const algorithms = thread === undefined ? [{ name, program: programOf(name) }] : undefined
+      const algorithms = thread === undefined ? [name] : undefined
       thread ??= threads.thread(name === 'md5' ? 0 : 1)
       const running = thread.run({ stream, algorithms, bytes, ends: isLast ? [bytes.length] : [], isLast })
       if (isLast) digests = running
@@ -62,7 +70,7 @@ export function openSum(name: SumName = 'md5'): RunningSum {
     },
     async end() {
       isClosed = true
-      if (thread === undefined) return (inline ?? createSum(name)).digest()
+      if (thread === undefined) return (inline ?? startSum(name)).digest()
       digests ??= thread.run({ stream, bytes: new Uint8Array(), ends: [0], isLast: true })
       return (await digests)[0] as string
     }

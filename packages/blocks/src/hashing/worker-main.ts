@@ -3,20 +3,14 @@
  * source text of these functions, so all their dependencies are parameters; loading a TypeScript file would
  * cost each thread 12 MB more.
  */
-import type { CrcProgram, crcBy } from './crc.ts'
 
-export type SumName = 'md5' | 'sha1' | 'sha256' | 'crc32' | 'crc32c' | 'crc64nvme'
+/** The checksums that Node computes. */
+export type NodeSumName = 'md5' | 'sha1' | 'sha256' | 'sha512' | 'crc32'
 
 export interface Sum {
   update(bytes: Uint8Array): void
   /** The result, in hex. */
   digest(): string
-}
-
-export interface Algorithm {
-  name: SumName | 'sha512'
-  /** The implementation of a CRC that Node lacks. */
-  program?: CrcProgram | undefined
 }
 
 export interface BlockJob {
@@ -28,7 +22,7 @@ export interface BlockJob {
 export interface StreamJob {
   stream: number
   /** Present in the stream's first job. */
-  algorithms?: readonly Algorithm[] | undefined
+  algorithms?: readonly NodeSumName[] | undefined
   bytes: Uint8Array
   /** The offsets in `bytes` at which contents end. */
   ends: readonly number[]
@@ -41,33 +35,19 @@ export type Job = { blocks: readonly BlockJob[] } | StreamJob
 /** Returns a function that starts a running sum. */
 export function sumFactory(
   { createHash }: Pick<typeof import('node:crypto'), 'createHash'>,
-  { crc32 }: Pick<typeof import('node:zlib'), 'crc32'>,
-  instantiate: typeof crcBy
-): (algorithm: Algorithm) => Sum {
-  const runs = new Map<string, ReturnType<typeof crcBy>>()
-  return ({ name, program }) => {
-    if (name === 'crc32') {
-      let value = 0
-      return {
-        update(bytes) {
-          if (bytes.length > 0) value = crc32(bytes, value) // zlib resets the CRC on an unallocated buffer
-        },
-        digest: () => value.toString(16).padStart(8, '0')
-      }
-    }
-    if (program === undefined) {
+  { crc32 }: Pick<typeof import('node:zlib'), 'crc32'>
+): (name: NodeSumName) => Sum {
+  return (name) => {
+    if (name !== 'crc32') {
       const hash = createHash(name)
       return { update: (bytes) => void hash.update(bytes), digest: () => hash.digest('hex') }
     }
-    const run = runs.get(name) ?? instantiate(program)
-    runs.set(name, run)
-    const all = (1n << BigInt(program.bits)) - 1n
-    let crc = all
+    let value = 0
     return {
       update(bytes) {
-        crc = run(crc, bytes)
+        if (bytes.length > 0) value = crc32(bytes, value) // zlib resets the CRC on an unallocated buffer
       },
-      digest: () => (crc ^ all).toString(16).padStart(program.bits / 4, '0')
+      digest: () => value.toString(16).padStart(8, '0')
     }
   }
 }
@@ -75,9 +55,9 @@ export function sumFactory(
 /** Returns the function that performs a thread's jobs. */
 export function jobRunner(
   { hash }: Pick<typeof import('node:crypto'), 'hash'>,
-  startSum: (algorithm: Algorithm) => Sum
+  startSum: (name: NodeSumName) => Sum
 ): (job: Job) => string[] {
-  const streams = new Map<number, { algorithms: readonly Algorithm[]; sums?: Sum[] | undefined }>()
+  const streams = new Map<number, { algorithms: readonly NodeSumName[]; sums?: Sum[] | undefined }>()
   return (job) => {
     if ('blocks' in job) return job.blocks.map(({ name, bytes }) => hash(name, bytes))
     if (job.algorithms !== undefined) streams.set(job.stream, { algorithms: job.algorithms })
@@ -89,10 +69,10 @@ export function jobRunner(
       const bytes = job.bytes.subarray(from, end)
       for (const [i, algorithm] of stream.algorithms.entries()) {
         // One-shot hashing takes half the time for a short content.
-        const isOneShot = stream.sums === undefined && !algorithm.name.startsWith('crc')
+        const isOneShot = stream.sums === undefined && algorithm !== 'crc32'
         const sum = isOneShot ? undefined : (stream.sums?.[i] ?? startSum(algorithm))
         sum?.update(bytes)
-        digests.push(sum?.digest() ?? hash(algorithm.name, bytes))
+        digests.push(sum?.digest() ?? hash(algorithm, bytes))
       }
       stream.sums = undefined
       from = end

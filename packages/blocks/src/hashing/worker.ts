@@ -8,7 +8,6 @@ import { limitYoungGeneration } from '#young'
 import { isSingleFrame, zstdCodec } from '../zstd/codec.ts'
 import { USES_HANDLES } from '../zstd/inline.ts'
 import { type ZstdJob, zstdRunner } from '../zstd/jobs.ts'
-import { crcBy } from './crc.ts'
 import { type Job, jobRunner, sumFactory } from './worker-main.ts'
 
 export interface HashWorkerOptions {
@@ -72,7 +71,7 @@ function sourceOf({ niceIncrement = 0 }: HashWorkerOptions): string {
   const isNicer = niceIncrement > 0 && process.platform === 'linux'
   return `((threads, crypto, zlib, os) => {
     if (${isNicer}) os.setPriority(0, Math.min(19, os.getPriority(0) + ${niceIncrement}))
-    const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib, ${crcBy}))
+    const run = (${jobRunner})(crypto, (${sumFactory})(crypto, zlib))
     const codec = (${zstdCodec})(zlib, ${isSingleFrame}, ${USES_HANDLES})
     const runZstd = (${zstdRunner})(codec, ${BLOCK_BYTES_MAX})
     threads.parentPort.on('message', (job) => threads.parentPort.postMessage((job.zstd ? runZstd : run)(job)))

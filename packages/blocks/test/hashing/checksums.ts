@@ -3,7 +3,7 @@ import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { paged } from '../../src/hashing/buffers.ts'
-import { createSum, openSum, type SumName } from '../../src/hashing/checksums.ts'
+import { loadSum, openSum, type SumName } from '../../src/hashing/checksums.ts'
 
 const NAMES: readonly SumName[] = ['md5', 'sha1', 'sha256', 'crc32', 'crc32c', 'crc64nvme']
 const sums = suite('openSum')
@@ -37,27 +37,27 @@ sums('concurrent files get their own checksums, in any kind of memory', async ()
     )
   )
   const expected = files.flatMap((chunks) =>
-    NAMES.map((name) => {
+    NAMES.map(async (name) => {
       const full = Buffer.concat(chunks)
       if (name === 'md5' || name === 'sha1' || name === 'sha256') return hash(name, full)
-      const sum = createSum(name)
+      const sum = (await loadSum(name))()
       sum.update(full)
       return sum.digest()
     })
   )
-  assert.equal(found, expected)
+  assert.equal(found, await Promise.all(expected))
 })
 
-sums('CRCs match their definitions with any chunking', () => {
+sums('CRCs match their definitions with any chunking', async () => {
   const cut = fc.array(fc.uint8Array({ maxLength: 50 }), { maxLength: 5 })
-  fc.assert(
-    fc.property(cut, (parts) => {
+  await fc.assert(
+    fc.asyncProperty(cut, async (parts) => {
       for (const [name, polynomial, bits] of [
         ['crc32', 0xedb88320n, 32],
         ['crc32c', 0x82f63b78n, 32],
         ['crc64nvme', 0x9a6c9329ac4bc9b5n, 64]
       ] as const) {
-        const sum = createSum(name)
+        const sum = (await loadSum(name))()
         for (const part of parts) sum.update(part)
         assert.is(sum.digest(), slowCrc(Buffer.concat(parts), polynomial, bits))
       }

@@ -10,9 +10,8 @@ worker('a stream yields the digests of each content, across jobs', async () => {
   const thread = new HashWorker()
   const names = ['md5', 'sha512'] as const
   const of = (from: number, to: number) => names.map((name) => crypto.hash(name, bytes.subarray(from, to)))
-  const algorithms = names.map((name) => ({ name }))
   const answers = await Promise.all([
-    thread.run({ stream: 1, algorithms, bytes: bytes.subarray(0, 100), ends: [10, 10] }),
+    thread.run({ stream: 1, algorithms: names, bytes: bytes.subarray(0, 100), ends: [10, 10] }),
     thread.run({ stream: 1, bytes: bytes.subarray(100), ends: [2_900], isLast: true })
   ])
   await thread.close()

@@ -2,8 +2,8 @@
  * Pure formatting of numbers, names and tables. Sizes are decimal (1 GB = 10^9 bytes, as disks are sold) with
  * at most one decimal place; `--json` has the exact values.
  */
-import { stripVTControlCharacters } from 'node:util'
 import { sized } from '@cairn/core'
+import width from 'fast-string-width'
 
 export {
   counted as plural,
@@ -21,19 +21,8 @@ export function rate(bytesPerSecond: number): string {
   return `${sized(bytesPerSecond)}/s`
 }
 
-// Double-width characters: East Asian text and emoji, the two cases that break columns in practice.
-const EAST_ASIAN = /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe4f\uff00-\uff60]/
-const EMOJI = /\p{Emoji_Presentation}/u
-
 /** The display width of a text in terminal columns. */
-export function width(text: string): number {
-  let columns = 0
-  for (const char of stripVTControlCharacters(text)) {
-    if (/\p{Mn}/u.test(char)) continue
-    columns += EAST_ASIAN.test(char) || EMOJI.test(char) ? 2 : 1
-  }
-  return columns
-}
+export { width }
 
 /**
  * A table with two spaces between columns and no trailing blanks. A title that starts with > marks a
@@ -69,7 +58,12 @@ export function fitted(
 ): string {
   let [head, body] = [titles, rows]
   for (const title of spare) {
-    const excess = Math.max(...table(head, body).split('\n').map(width)) - (room ?? Number.POSITIVE_INFINITY)
+    const excess =
+      Math.max(
+        ...table(head, body)
+          .split('\n')
+          .map((line) => width(line))
+      ) - (room ?? Number.POSITIVE_INFINITY)
     const at = head.indexOf(title)
     if (excess <= 0 || at < 0) continue
     const widest = Math.max(...body.map((row) => width(row[at] ?? '')))
@@ -85,7 +79,7 @@ export function truncate(text: string, maxWidth: number): string {
   if (width(text) <= maxWidth) return text
   let kept = ''
   for (const char of text) {
-    if (width(kept) + width(char) >= maxWidth) break
+    if (width(kept + char) >= maxWidth) break
     kept += char
   }
   return `${kept}…`

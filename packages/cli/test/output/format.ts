@@ -96,6 +96,7 @@ format('wide characters take two columns, marks and colours none', () => {
   assert.is(width('abc'), 3)
   assert.is(width('日本'), 4)
   assert.is(width('🎉'), 2)
+  assert.is(width('👍🏽🇩🇪'), 4)
   assert.is(truncate('日本語の写真', 8), '日本語…')
   assert.is(width('e\u0301'), 1)
   assert.is(width('\u001b[31mred\u001b[39m'), 3)

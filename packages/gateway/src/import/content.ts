@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import type { StoredObject } from '@cairn/blocks'
+import { loadSum } from '@cairn/blocks/hashing'
 import { CairnError } from '@cairn/core'
 import type { OpenBucket, StoredFile } from '@cairn/node'
 import { customerKeyHeaders } from '../s3/customer-key.ts'
@@ -46,8 +47,8 @@ export async function storeContent(job: Job, snapshot: OpenBucket, listed: Sourc
   const version = { ...listed, customerKey: await keyOfVersion(job, listed) }
   const envelope = version.customerKey && (await createEnvelope(job.files, version.customerKey))
   const partSizes = await partSizesOf(job, version)
-  const parts = partSizes && sumOfParts('md5', partSizes)
-  let checksum: ChecksumCheck | undefined
+  const parts = partSizes && sumOfParts(await loadSum('md5'), partSizes)
+  let checksum: Promise<ChecksumCheck | undefined> | undefined
   let headers: IncomingHttpHeaders = {}
   const onStart = (response: IncomingMessage): void => {
     headers = response.headers
@@ -55,8 +56,9 @@ export async function storeContent(job: Job, snapshot: OpenBucket, listed: Sourc
   }
   async function* bytes(): AsyncGenerator<Uint8Array> {
     for await (const piece of download(job, version, onStart)) {
+      const check = await checksum
       parts?.update(piece)
-      checksum?.update(piece)
+      check?.update(piece)
       yield piece
     }
   }
@@ -69,7 +71,7 @@ export async function storeContent(job: Job, snapshot: OpenBucket, listed: Sourc
   try {
     const md5 = Buffer.from(file.md5).toString('hex')
     const isEtagRight = (parts ? `${parts.digest()}-${partSizes?.length}` : md5) === version.etag
-    const verdict = checksum?.verdict() ?? 'unknown'
+    const verdict = (await checksum)?.verdict() ?? 'unknown'
     const content = { file, headers, envelope, partSizes: isEtagRight || envelope ? partSizes : undefined }
     if (verdict === 'right' || (isEtagRight && verdict === 'unknown')) return content
     if ((await digestOf('md5', download(job, version))) !== md5)

@@ -1,9 +1,9 @@
 /** The digests that a source has of an object, its ETag and its checksum, computed over a download. */
 
 import type { IncomingHttpHeaders } from 'node:http'
-import { createSum } from '@cairn/blocks/hashing'
+import { loadSum, type Sum } from '@cairn/blocks/hashing'
 import { headerText } from '../http/header-text.ts'
-import { ALGORITHMS, type Algorithm, base64Of, checksumHeader } from '../s3/checksums.ts'
+import { ALGORITHMS, base64Of, checksumHeader } from '../s3/checksums.ts'
 
 type PartSizes = readonly number[] | undefined
 
@@ -32,18 +32,19 @@ export interface ChecksumCheck {
 }
 
 /** Undefined if the object has no checksum. One without a type may be of the object or of its parts. */
-export function startChecksum(
+export async function startChecksum(
   headers: IncomingHttpHeaders,
   etag: string,
   partSizes: PartSizes
-): ChecksumCheck | undefined {
+): Promise<ChecksumCheck | undefined> {
   const checksum = checksumIn(headers)
   if (checksum === undefined) return undefined
   const { algorithm, value, type } = checksum
   const mayBeComposite = type === undefined ? etag.includes('-') : type === 'COMPOSITE'
+  const startSum = await loadSum(algorithm)
   const sums = [
-    ...(type === 'COMPOSITE' ? [] : [createSum(algorithm)]),
-    ...(mayBeComposite && partSizes ? [sumOfParts(algorithm, partSizes)] : [])
+    ...(type === 'COMPOSITE' ? [] : [startSum()]),
+    ...(mayBeComposite && partSizes ? [sumOfParts(startSum, partSizes)] : [])
   ]
   return {
     update(piece) {
@@ -57,9 +58,9 @@ export function startChecksum(
 }
 
 /** The digest of the parts' digests, in hexadecimal. */
-export function sumOfParts(algorithm: Algorithm | 'md5', sizes: readonly number[]) {
-  const digests = createSum(algorithm)
-  let part = createSum(algorithm)
+export function sumOfParts(startSum: () => Sum, sizes: readonly number[]): Sum {
+  const digests = startSum()
+  let part = startSum()
   let [index, filled] = [0, 0]
   const update = (piece: Uint8Array): void => {
     for (let rest = piece; index < sizes.length; index++) {
@@ -68,7 +69,7 @@ export function sumOfParts(algorithm: Algorithm | 'md5', sizes: readonly number[
       filled += Math.min(missing, rest.length)
       if (rest.length < missing) return
       digests.update(Buffer.from(part.digest(), 'hex'))
-      part = createSum(algorithm)
+      part = startSum()
       filled = 0
       rest = rest.subarray(missing)
     }

@@ -1,7 +1,7 @@
 /** S3's checksum algorithms, for request bodies and for multipart objects. */
 
 import type { IncomingHttpHeaders } from 'node:http'
-import { CRCS, createSum, joinCrcs } from '@cairn/blocks/hashing'
+import { CRCS, joinCrcs, loadSum } from '@cairn/blocks/hashing'
 import { headerText } from '../http/header-text.ts'
 import { S3Error } from './errors.ts'
 
@@ -61,17 +61,18 @@ export function verifyChecksum(algorithm: Algorithm, expected: string, actual: s
 }
 
 /** The checksum of a multipart object. Undefined if a part has none. */
-export function combineChecksums(
+export async function combineChecksums(
   algorithm: Algorithm,
   type: ChecksumType,
   parts: readonly { size: number; checksum: string | undefined }[]
-): string | undefined {
+): Promise<string | undefined> {
   const sums = parts.flatMap(({ size, checksum }) => {
     return checksum === undefined ? [] : [{ size, sum: Buffer.from(checksum, 'base64') }]
   })
   if (sums.length < parts.length) return undefined
   if (type === 'COMPOSITE') {
-    const sum = createSum(algorithm)
+    const startSum = await loadSum(algorithm)
+    const sum = startSum()
     for (const part of sums) sum.update(part.sum)
     return `${base64Of(sum.digest())}-${parts.length}`
   }

@@ -294,7 +294,7 @@ async function complete(request: S3Request, { upload, listed, etag }: Completing
   // Without the client's key the parts can be joined, but their checksums cannot be combined.
   const isLocked = envelope === undefined && keySourceOf(upload) !== undefined
   if (isLocked && expectedChecksum(request.req.headers) !== undefined) throw keyRequired()
-  const sums = isLocked ? {} : fullObjectSum(request, upload, parts)
+  const sums = isLocked ? {} : await fullObjectSum(request, upload, parts)
   const sizes = { [PARTS_HEADER]: writePartSizes(parts.map(({ size }) => size)) }
   const { [ALGORITHM]: _, [TYPE]: __, [INITIATOR_HEADER]: ___, ...headers } = upload.headers ?? {}
   return withStoredFile(s3, s3.files.join(parts, { signal }), async ({ cid, size }) => {
@@ -392,11 +392,11 @@ function etagOf(parts: readonly ListedPart[]): string {
 }
 
 /** @throws S3Error BadDigest if the client expects a different checksum */
-function fullObjectSum(
+async function fullObjectSum(
   request: S3Request,
   upload: StoredObject,
   parts: readonly UploadedPart[]
-): Record<string, string> {
+): Promise<Record<string, string>> {
   const sent = expectedChecksum(request.req.headers)
   const sentType = headerOf(request, TYPE)
   const requested =
@@ -413,7 +413,7 @@ function fullObjectSum(
   const { algorithm, type } = requested
   const name = checksumHeader(algorithm)
   const sums = parts.map(({ size, headers }) => ({ size, checksum: headers?.[name] }))
-  const sum = combineChecksums(algorithm, type, sums)
+  const sum = await combineChecksums(algorithm, type, sums)
   if (sum === undefined)
     throw new S3Error('InvalidRequest', `Cannot verify ${name}: name its algorithm in CreateMultipartUpload.`)
   const expected = headerOf(request, name)

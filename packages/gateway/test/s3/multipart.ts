@@ -15,7 +15,7 @@ import {
   UploadPartCopyCommand
 } from '@aws-sdk/client-s3'
 import { Upload } from '@aws-sdk/lib-storage'
-import { createSum } from '@cairn/blocks/hashing'
+import { loadSum } from '@cairn/blocks/hashing'
 import type { StoredObject } from '@cairn/node'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -94,10 +94,11 @@ multipart(
   'a full-object or composite checksum is verified if the client sends it',
   withBucket(async (s3) => {
     const data = [Buffer.alloc(5 * MIB, 1), Buffer.from('end')]
-    const sums = { FULL_OBJECT: createSum('crc32'), COMPOSITE: createSum('crc32') }
+    const startSum = await loadSum('crc32')
+    const sums = { FULL_OBJECT: startSum(), COMPOSITE: startSum() }
     for (const part of data) {
       sums.FULL_OBJECT.update(part)
-      const sum = createSum('crc32')
+      const sum = startSum()
       sum.update(part)
       sums.COMPOSITE.update(Buffer.from(sum.digest(), 'hex'))
     }

@@ -7,7 +7,7 @@
 import { readdir, readFile, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isErrno } from '../segments/disk-errors.ts'
-import { maskedCrc32c } from './crc32c.ts'
+import { loadMaskedCrc32c } from './crc32c.ts'
 
 const BLOCK_BYTES = 32 * 1024
 /** Record header: CRC (4), length (2), type (1). A record never crosses a block boundary. */
@@ -23,7 +23,7 @@ export async function findTruncations(directory: string): Promise<Truncation[]> 
   for (const name of await logsIn(directory)) {
     const path = join(directory, name)
     const log = await readFile(path)
-    const size = truncations.length > 0 ? 0 : intactBytes(log)
+    const size = truncations.length > 0 ? 0 : await intactBytes(log)
     if (size < log.length) truncations.push({ path, size })
   }
   return truncations
@@ -47,7 +47,8 @@ async function logsIn(directory: string): Promise<string[]> {
 }
 
 /** Length of the log up to its first corrupt record. A torn last record is left for LevelDB to handle. */
-export function intactBytes(log: Buffer): number {
+export async function intactBytes(log: Buffer): Promise<number> {
+  const maskedCrc32c = await loadMaskedCrc32c()
   for (let at = 0; at + HEAD_BYTES <= log.length;) {
     const left = BLOCK_BYTES - (at % BLOCK_BYTES)
     const end = at + HEAD_BYTES + log.readUInt16LE(at + 4)

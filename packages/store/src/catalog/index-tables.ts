@@ -7,7 +7,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { isErrno } from '../segments/disk-errors.ts'
-import { maskedCrc32c } from './crc32c.ts'
+import { loadMaskedCrc32c, type MaskedCrc32c } from './crc32c.ts'
 
 /** Size of a table's footer, which holds the index block's location and the magic number. */
 const FOOTER_BYTES = 48
@@ -31,7 +31,7 @@ export async function verifyTables(directory: string): Promise<void> {
 export async function areTablesIntact(directory: string): Promise<boolean> {
   for (const name of await namesIn(directory)) {
     try {
-      if (!isIntact(await readFile(join(directory, name)))) return false
+      if (!(await isIntact(await readFile(join(directory, name))))) return false
     } catch (cause) {
       if (isErrno(cause, 'EIO')) return false
       if (!isErrno(cause, 'ENOENT')) throw cause // LevelDB may have compacted the table meanwhile
@@ -50,24 +50,25 @@ async function namesIn(directory: string): Promise<string[]> {
 }
 
 /** Whether all blocks match their checksums. True without a footer, which LevelDB checks itself. */
-export function isIntact(table: Buffer): boolean {
+export async function isIntact(table: Buffer): Promise<boolean> {
   const footer = table.length - FOOTER_BYTES
   if (footer < 0 || !table.subarray(-MAGIC.length).equals(MAGIC)) return true
+  const crc = await loadMaskedCrc32c()
   // The metaindex block points to filters, the index block to data blocks.
   const meta = readSpan(table, footer)
   const lists = [meta, readSpan(table, meta.end)]
   return lists.every((list) => {
-    const blocks = isBlockIntact(table, list)
+    const blocks = isBlockIntact(table, list, crc)
       ? blocksIn(table.subarray(list.from, list.from + list.size))
       : undefined
-    return blocks?.every((block) => isBlockIntact(table, block)) ?? false
+    return blocks?.every((block) => isBlockIntact(table, block, crc)) ?? false
   })
 }
 
-function isBlockIntact(table: Buffer, { from, size }: Span): boolean {
+function isBlockIntact(table: Buffer, { from, size }: Span, crc: MaskedCrc32c): boolean {
   const end = from + size + TRAILER_BYTES
   if (end > table.length) return false
-  return table.readUInt32LE(end - 4) === maskedCrc32c(table.subarray(from, end - 4))
+  return table.readUInt32LE(end - 4) === crc(table.subarray(from, end - 4))
 }
 
 /** The blocks that an index block points to. Each entry is a prefix-compressed key and a block handle. */

@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { maskedCrc32c } from '../../src/catalog/crc32c.ts'
+import { loadMaskedCrc32c } from '../../src/catalog/crc32c.ts'
 
 const crc = suite('crc32c')
 
@@ -12,7 +12,8 @@ const VECTORS: readonly (readonly [Uint8Array, number])[] = [
   [new TextEncoder().encode('123456789'), 0xe3069283]
 ]
 
-crc('matches the standard CRC-32C, masked', () => {
+crc('matches the standard CRC-32C, masked', async () => {
+  const maskedCrc32c = await loadMaskedCrc32c()
   for (const [bytes, plain] of VECTORS) {
     const turned = ((plain >>> 15) | (plain << 17)) >>> 0
     assert.is(maskedCrc32c(bytes), (turned + 0xa282ead8) % 2 ** 32)

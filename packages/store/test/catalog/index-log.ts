@@ -37,13 +37,13 @@ logs('a log is valid when truncated anywhere, but not past a flipped bit', () =>
     const log = await readFile(path)
     assert.ok(log.length > 40_000)
     for (const end of [log.length, log.length - 1, 33_000, 32_770, 32_768, 5, 0]) {
-      assert.is(intactBytes(log.subarray(0, end)), end)
+      assert.is(await intactBytes(log.subarray(0, end)), end)
     }
     const random = seeded(4)
     for (let round = 0; round < 100; round++) {
       const at = pick(random, 32_000)
       log[at] = (log[at] as number) ^ (1 << pick(random, 8))
-      assert.ok(intactBytes(log) <= at, `byte ${at}`)
+      assert.ok((await intactBytes(log)) <= at, `byte ${at}`)
       log.set(await readFile(path))
     }
   })

@@ -28,10 +28,10 @@ tables('a corrupt byte anywhere in a table is detected', () =>
     const table = await readFile(path)
     for (let at = 0; at < table.length - 48; at += 97) {
       table[at] = (table[at] as number) ^ 4
-      assert.not(isIntact(table), `byte ${at} of ${table.length}`)
+      assert.not(await isIntact(table), `byte ${at} of ${table.length}`)
       table[at] = (table[at] as number) ^ 4
     }
-    assert.ok(isIntact(table.subarray(0, 30_000)), 'one that is being written')
+    assert.ok(await isIntact(table.subarray(0, 30_000)), 'one that is being written')
   })
 )
 
