@@ -1,8 +1,9 @@
 // limit: 240 s
 // beside others
-import { cidOf } from '@cairn/blocks'
+import { carOf, cidOf } from '@cairn/blocks'
 import { createClient, type NodeEvent, type Progress } from '@cairn/client'
 import { CairnError, concat } from '@cairn/core'
+import { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { BARE, clientOf, failureOf, randomBytes, until, withWorld } from './support/world.ts'
@@ -346,6 +347,30 @@ client(
     assert.equal([imported.cid.toString(), imported.blocks], [cid.toString(), blocks])
     assert.is(await (await to.get(`${cid}/b`)).text(), 'b')
     assert.is((await failureOf(to.car.import('rubbish'))).code, 'BAD_CAR')
+  })
+)
+
+client(
+  'a CAR with an unknown codec is imported only if all its blocks are retained',
+  withWorld(async (world) => {
+    const { node, url } = await world.node()
+    const cairn = clientOf([[url, node]])
+    const blockOf = (code: number, bytes: Uint8Array) => ({
+      cid: CID.createV1(code, cidOf(bytes).multihash),
+      bytes
+    })
+    const [DAG_JSON, DAG_JOSE] = [0x0129, 0x85]
+    const payload = blockOf(0x55, randomBytes(100, 1))
+    const envelope = blockOf(DAG_JOSE, randomBytes(100, 2))
+    const refused = await failureOf(cairn.car.import(carOf([envelope.cid], [envelope, payload])))
+    assert.equal([refused.code, await cairn.pins.list()], ['BAD_CAR', []])
+    assert.match(refused.message, '1 block of the CAR would not be retained')
+
+    const links = [envelope, payload].map(({ cid }) => ({ '/': `${cid}` }))
+    const root = blockOf(DAG_JSON, new TextEncoder().encode(JSON.stringify(links)))
+    await cairn.car.import(carOf([root.cid], [root, envelope, payload]), { title: 'release' })
+    const pins = (await cairn.pins.list()).map((pin) => [pin.name, `${pin.root}`])
+    assert.equal(pins, [['release', `${root.cid}`]])
   })
 )
 

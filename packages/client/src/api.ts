@@ -270,7 +270,7 @@ export interface Client extends AdminCalls, AdmissionCalls {
      * Imports a CAR (version 1 or 2) that has a single root. It cannot be encrypted, so it needs
      * `encrypt: false` wherever a put would encrypt.
      */
-    import: (source: Source, options?: Omit<PutOptions, 'hash' | 'digests' | 'expect'>) => Put
+    import: (source: Source, options?: WithNaming<Omit<PutOptions, 'hash' | 'digests' | 'expect'>>) => Put
   }
   /** Removes a dead node from the node list. It reappears if it comes back online. */
   forget(id: string, options?: Signalled): Promise<void>

@@ -243,7 +243,7 @@ export function clientOver(
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },
-      import: (source, options = {}) => asPut(() => putCar(deps, source, options))
+      import: (source, options = {}) => asPut(() => putCar(deps, source, expandNaming(options)))
     },
     async link(target, options = {}) {
       const located = await locate(target, options.signal)

@@ -158,7 +158,7 @@ const CALLS: Calls<Client> = {
   share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
   page: [0, { secret: true }],
   link: [1, { ...SIGNAL, lifetimeMs: true, server: true, title: true }],
-  car: { export: [1, SIGNAL], import: [1, CAR] },
+  car: { export: [1, SIGNAL], import: [1, { ...CAR, title: true }] },
   prove: [1, WITH_PROGRESS],
   salvage: [1, { ...SIGNAL, gone: true, discardRanges: true, accept: true }],
   scrub: [0, WITH_PROGRESS],

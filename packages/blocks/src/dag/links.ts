@@ -15,6 +15,14 @@ export interface Linked {
 
 const DAG_CBOR = 0x71
 const DAG_JSON = 0x0129
+/** Raw bytes, and plain CBOR and JSON. */
+const CODECS_WITHOUT_LINKS = [CODECS.raw, 0x51, 0x0200]
+const KNOWN_CODECS = new Set([CODECS['dag-pb'], DAG_CBOR, DAG_JSON, ...CODECS_WITHOUT_LINKS])
+
+/** Whether a block may have links that `linksOf` does not find. */
+export function hasUnknownCodec({ code }: CID): boolean {
+  return !KNOWN_CODECS.has(code)
+}
 
 /**
  * The links of a block, in order. Unknown codecs have none. An inlined CID is replaced by its own links.

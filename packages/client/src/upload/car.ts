@@ -6,12 +6,13 @@ import {
   CODECS,
   type Completeness,
   completeness,
+  hasUnknownCodec,
   isInlined,
   keyOf,
   readCar,
   verifyBlock
 } from '@cairn/blocks'
-import { CairnError, equalBytes } from '@cairn/core'
+import { CairnError, counted, equalBytes } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Encryption } from '../encryption/encryption.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
@@ -36,8 +37,10 @@ export async function* blocksOfCar(
   const coverage = completeness(root)
   let size = 0
   let dagSize = 0
+  let opaque: CID | undefined
   const count = (block: Block): Block => {
     coverage.add(block)
+    if (hasUnknownCodec(block.cid)) opaque ??= block.cid
     dagSize += block.bytes.length
     if (block.cid.code === CODECS.raw) size += block.bytes.length
     return block
@@ -53,7 +56,25 @@ export async function* blocksOfCar(
       yield count({ cid, bytes })
     }
   }
+  if (opaque !== undefined) checkAllReached(coverage, opaque)
   return { cid: root, size, dagSize }
+}
+
+/**
+ * Only blocks that links lead to are retained. Any other may be a target of the block whose links are unknown.
+ * @throws CairnError BAD_CAR
+ */
+function checkAllReached(coverage: Completeness, opaque: CID): void {
+  const unreached = coverage.unreached()
+  if (unreached === 0) return
+  const cause = `Cairn cannot follow the links of ${opaque}, which has the codec 0x${opaque.code.toString(16)}`
+  throw new CairnError(
+    'BAD_CAR',
+    `${counted(unreached, 'block')} of the CAR would not be retained: ${cause}`,
+    {
+      hint: 'nothing was pinned; give the CAR a DAG-CBOR root that links to every block, or store it as a file with cairn put FILE'
+    }
+  )
 }
 
 /** Some writers include blocks with identity CIDs, whose bytes must equal the embedded data. */
