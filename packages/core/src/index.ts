@@ -480,6 +480,7 @@ export {
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
 export {
+  checkPlaceFor,
   checkRefState,
   dropRef,
   isStoredBy,
@@ -487,7 +488,8 @@ export {
   onlineLearners,
   onlineSlotLearners,
   REFS_MAX,
-  recordsInState
+  recordsInState,
+  tableWarning
 } from './refs/table.ts'
 export { unfinishedPin } from './refs/unfinished-pins.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'

@@ -1,2 +1,2 @@
 /** The exit codes of `cairn` that a random run expects, from docs/reference/cli.md. */
-export const EXIT = { usage: 2, notFound: 4, underReplicated: 6, integrity: 7, incomplete: 10 }
+export const EXIT = { usage: 2, notFound: 4, underReplicated: 6, integrity: 7, full: 9, incomplete: 10 }

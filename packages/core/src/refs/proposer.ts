@@ -32,7 +32,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { ensureRef, knownRef, onlineLearners, ownerNodes } from './table.ts'
+import { ensureRef, hasPlaceFor, knownRef, onlineLearners, ownerNodes, TABLE_FULL_TEXT } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
 export function propose(
@@ -48,6 +48,9 @@ export function propose(
     } as const
     return [{ type: 'ref-updated', request, outcome }]
   }
+  // The node checks this before it claims any block, but concurrent updates may have taken the last places.
+  if (!hasPlaceFor(refs.table, record.id))
+    return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason: TABLE_FULL_TEXT } }]
   const local = ensureRef(refs.table, record.id, true)
   const merged = mergeRecords(refs, context, local, [{ record, receipts: new Map() }])
   const known = recordsOf(local.entry).find((one) => one.record.hash === record.hash)

@@ -46,6 +46,10 @@ import { votersOf } from './rules/update.ts'
 
 /** Refs that one node stores, at about 2 KiB of memory each. */
 export const REFS_MAX = 100_000
+const WARNING_PERCENT = 80
+const COUNTED_REFS = 'names and pins, including removed ones'
+export const TABLE_FULL_TEXT = `this node has reached its limit of ${REFS_MAX} ${COUNTED_REFS}`
+const TABLE_FULL_HINT = 'store new data under existing names, or as objects of a bucket'
 /** Cached refs that were read for callers and are not carried. */
 const CACHED_REFS_MAX = 1_024
 
@@ -205,6 +209,22 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
   return recent.get(toHex(sha256(record))) ?? claimedRefId(record, sha256)
 }
 
+export function hasPlaceFor({ stored, directoryId }: RefTable, id: string): boolean {
+  return stored.size < REFS_MAX || stored.has(id) || id === directoryId
+}
+
+/** @throws CairnError FULL if the ref would exceed the limit */
+export function checkPlaceFor(table: RefTable, id: string): void {
+  if (!hasPlaceFor(table, id))
+    throw new CairnError('FULL', `nothing was created: ${TABLE_FULL_TEXT}`, { hint: TABLE_FULL_HINT })
+}
+
+/** A warning from 80 % of the limit on. */
+export function tableWarning({ stored }: RefTable): string | undefined {
+  if (100 * stored.size < WARNING_PERCENT * REFS_MAX) return undefined
+  return `this node has ${stored.size} of at most ${REFS_MAX} ${COUNTED_REFS}: ${TABLE_FULL_HINT}`
+}
+
 /**
  * Returns the ref, adding it to the table if necessary. `mustStore` stores it on disk. @throws CairnError
  * FULL
@@ -219,8 +239,7 @@ export function ensureRef(table: RefTable, id: string, isStored: boolean): Local
     evictOldest(table.read, CACHED_REFS_MAX)
     return local
   }
-  if (table.stored.size >= REFS_MAX && id !== table.directoryId)
-    throw new CairnError('FULL', `this node has reached its limit of ${REFS_MAX} names`)
+  checkPlaceFor(table, id)
   table.read.delete(id)
   local.stored = true
   table.stored.set(id, local)

@@ -5,7 +5,7 @@ import { removeExpiredMembers } from '../../src/placement/holders.ts'
 import { onRefEvent, refsTick } from '../../src/refs/refs.ts'
 import { mergeEntry, RIVALS_MAX } from '../../src/refs/rules/entry.ts'
 import type { Refs } from '../../src/refs/state.ts'
-import type { LocalRef } from '../../src/refs/table.ts'
+import { ensureRef, type LocalRef, REFS_MAX } from '../../src/refs/table.ts'
 import { encodeMessage, MESSAGE_BYTES_MAX } from '../../src/wire.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
 import { cryptoOf, OWNER } from '../support/refs.ts'
@@ -33,6 +33,14 @@ updating('of two proposals at one rank, one commits and the other is refused', (
   assert.is(one.sequence, other.sequence)
   assert.is(propose(at, 0, one), 'acknowledged')
   assert.is(propose(at, 1, other), 'refused')
+})
+
+updating('a node without a place for another ref fails only that update', () => {
+  const at = world(3)
+  const record = draft(at, 0, 1) as RefRecord
+  const { table } = at.refs[0] as Refs
+  for (let i = 0; i < REFS_MAX; i++) ensureRef(table, `${i}`, true)
+  assert.is(propose(at, 0, record), 'failed')
 })
 
 updating('the proposal to settle many large records fits a message', () => {

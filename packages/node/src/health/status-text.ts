@@ -9,6 +9,7 @@ import {
   type PeerId,
   repairPausedFor,
   sleepingStoringMembers,
+  tableWarning,
   takersIn
 } from '@cairn/core'
 import type { Verdict } from '../api/node.ts'
@@ -108,10 +109,11 @@ function replicationText(
   return `${blocks} with ${shortage}${why}; ${progress}${waiting}${caveat}`
 }
 
-/** The addition to a reason while no put can succeed. */
-export function fullNetworkText({ core }: StatusTextDeps): string {
-  if (!isFullEverywhere(core.holders)) return ''
-  return '; new data cannot be stored, because every online node is full: remove data, or add space'
+/** The addition to a reason while no put can succeed, or a limit is near. */
+export function limitsText({ core }: StatusTextDeps): string {
+  const full = 'new data cannot be stored, because every online node is full: remove data, or add space'
+  const warnings = [isFullEverywhere(core.holders) ? full : undefined, tableWarning(core.refs.table)]
+  return warnings.map((warning) => (warning === undefined ? '' : `; ${warning}`)).join('')
 }
 
 /** `3 copies, except 4 that were stored with fewer` */

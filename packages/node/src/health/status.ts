@@ -19,13 +19,7 @@ import type { LossCheck } from './loss-check.ts'
 import { type NameStatusDeps, nameProblems, summaryOf } from './name-status.ts'
 import { createForecasts, repairEtaMs } from './repair-forecasts.ts'
 import { createSettledSurvey, type Surveyed } from './settled-survey.ts'
-import {
-  fullNetworkText,
-  type ReasonInput,
-  reasonOf,
-  type StatusTextDeps,
-  whatIfReason
-} from './status-text.ts'
+import { limitsText, type ReasonInput, reasonOf, type StatusTextDeps, whatIfReason } from './status-text.ts'
 import { countSurplusReplicas } from './surplus-replicas.ts'
 import { verdictOf } from './verdict.ts'
 
@@ -165,7 +159,7 @@ function safetyFromSurvey(
           unavailable
         }) +
         comparing +
-        fullNetworkText(shell)
+        limitsText(shell)
       : whatIfReason(shell, without, { short: lacking, wanted, fewer, silent })
   const repairing = { blocks: short, bytes }
   const { blocks } = tally
