@@ -3,6 +3,7 @@
 /** A seed determines every message and every byte on the disks, whatever ran before it in the process. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { compile } from './machine/bundle.ts'
 import { takeCensus } from './oracle/census.ts'
 import { formNetwork, randomFiles, untilConnected } from './scenario/network.ts'
 import { type Simulation, simulate } from './scenario/simulate.ts'
@@ -31,9 +32,14 @@ async function tour(sim: Simulation) {
 
 const determinism = suite('determinism')
 
-determinism('two runs of a seed send the same messages and leave the same disks', async () => {
-  assert.equal(await simulate(1, tour), await simulate(1, tour))
-})
+determinism(
+  'a seed sends the same messages and leaves the same disks, also with no shared modules',
+  async () => {
+    const expected = await simulate(1, tour, await compile([], { sharesModules: false }))
+    assert.equal(await simulate(1, tour), expected)
+    assert.equal(await simulate(1, tour), expected, 'when the shared modules have been used')
+  }
+)
 
 determinism('another seed leaves another disk', async () => {
   const start = async (sim: Simulation): Promise<string> => {

@@ -1,7 +1,7 @@
 /** `node:child_process`. The only program on a machine is Cairn, which starts itself for backups. */
 import { EventEmitter } from 'node:events'
 import { PassThrough } from 'node:stream'
-import { errnoError, MAIN_PATH, type Process } from './machine.ts'
+import { errnoError, later, MAIN_PATH, type Process } from './machine.ts'
 
 /** Starts the CLI on the parent's machine. */
 export type StartCommand = (options: {
@@ -17,7 +17,7 @@ export function childProcessOf(parent: Process, start: StartCommand) {
         stdout: new PassThrough(),
         stderr: new PassThrough()
       })
-      const toParent = (event: () => void) => parent.machine.world.scheduler.after(0, parent, event)
+      const toParent = (event: () => void) => later(parent, 0, event)
       const { exited, kill } = start({
         args: argv.slice(argv.indexOf(MAIN_PATH) + 1),
         onOutput: (stream, bytes) => toParent(() => child[stream].write(bytes))

@@ -33,7 +33,7 @@ const subtle = {
     crypto.verify(null, bytes, key, signature)
 }
 
-export function cryptoOf(random: Random) {
+export function cryptoOf(random: Pick<Random, 'below' | 'bytes'>) {
   const fill = <T extends ArrayBufferView>(view: T, offset = 0, length = view.byteLength - offset): T => {
     new Uint8Array(view.buffer, view.byteOffset + offset, length).set(random.bytes(length))
     return view

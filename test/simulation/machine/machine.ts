@@ -1,5 +1,6 @@
 /** The state of the simulated world: its machines, their routers and lines, and their processes. */
 import { createHash, type Hash } from 'node:crypto'
+import { runAs } from './context.ts'
 import { Disk } from './disk.ts'
 import { createRandom, type Random } from './random.ts'
 import { Scheduler } from './scheduler.ts'
@@ -84,6 +85,8 @@ export interface Process {
   readonly cleanups: Set<() => void>
   /** Runs the process's listeners for a signal. False if it has none. */
   signal(name: string): boolean
+  /** Those of its program, if it runs one. */
+  globals: Record<string, unknown>
 }
 
 export function createWorld(seed: number): World {
@@ -128,7 +131,15 @@ export function createMachine(
 export function createProcess(machine: Machine): Process {
   const pid = ++machine.lastPid
   const random = createRandom(`${machine.world.seed} ${machine.name} ${pid}`)
-  const process: Process = { machine, pid, random, isDead: false, cleanups: new Set(), signal: () => false }
+  const process: Process = {
+    machine,
+    pid,
+    random,
+    isDead: false,
+    cleanups: new Set(),
+    signal: () => false,
+    globals: {}
+  }
   machine.processes.set(pid, process)
   return process
 }
@@ -154,7 +165,7 @@ export function wallClockMs({ world, clockOffsetMs }: Machine): number {
 
 /** Schedules an event that is dropped if the process ends first. */
 export function later(process: Process, delayMs: number, run: () => void) {
-  return process.machine.world.scheduler.after(delayMs, process, run)
+  return process.machine.world.scheduler.after(delayMs, process, () => runAs(process, run))
 }
 
 export function errnoError(code: string, subject: unknown): NodeJS.ErrnoException {

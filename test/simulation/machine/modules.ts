@@ -14,7 +14,8 @@ import { workerThreadsOf, zlibOf } from './threads.ts'
 import { timerPromisesOf, timersOf } from './timers.ts'
 import { tlsOf } from './tls.ts'
 
-const PURE = `assert buffer events path querystring readline readline/promises stream stream/consumers
+export const PURE_MODULES =
+  `assert buffer events path querystring readline readline/promises stream stream/consumers
   stream/promises string_decoder url util`.split(/\s+/)
 
 export const USER_DIRECTORY = '/user'
@@ -112,7 +113,7 @@ export function requireOf(
   ])
   function require(id: string): unknown {
     const name = id.replace(/^node:/, '')
-    if (PURE.includes(name)) return globalThis.process.getBuiltinModule(name)
+    if (PURE_MODULES.includes(name)) return globalThis.process.getBuiltinModule(name)
     if (!loaded.has(name)) loaded.set(name, guarded(process, name, builtIn[name]?.()))
     return loaded.get(name)
   }

@@ -1,6 +1,7 @@
 /** `node:net` on simulated sockets: dialling and listening, for IPv4. */
 import { EventEmitter } from 'node:events'
 import { BlockList, isIP, isIPv4, isIPv6 } from 'node:net'
+import { runAs } from './context.ts'
 import { errnoError, later, type Process } from './machine.ts'
 import {
   areApart,
@@ -132,7 +133,7 @@ export function asServer<T extends EventEmitter>(
       return emitter
     }
     bound = { address: host, port, family: 'IPv4' }
-    machine.listeners.set(port, { address: host, accept })
+    machine.listeners.set(port, { address: host, accept: (caller) => runAs(process, () => accept(caller)) })
     process.cleanups.add(unbind)
     later(process, 0, () => emitter.emit('listening'))
     return emitter

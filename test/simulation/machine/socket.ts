@@ -3,6 +3,7 @@
  * down, a segment is retransmitted with exponential backoff, until the connection times out.
  */
 import { Duplex } from 'node:stream'
+import { runAs } from './context.ts'
 import { errnoError, later, type Machine, type Process } from './machine.ts'
 import type { Random } from './random.ts'
 import { areApart, isLoopback, latencyMs, publicAddressOf } from './routes.ts'
@@ -217,7 +218,7 @@ export class Socket extends Duplex {
       traffic.bytes += typeof segment === 'string' ? 0 : segment.length
     }
     if (segment === 'RST') peer.#abort('ECONNRESET')
-    else if (!peer.process.isDead && !peer.destroyed) peer.#receive(segment)
+    else if (!peer.process.isDead && !peer.destroyed) runAs(peer.process, () => peer.#receive(segment))
     // The reset follows what the peer sent before it closed.
     else if (segment !== 'FIN' && peer.#outbox.length === 0) this.#abort('ECONNRESET')
   }
@@ -225,7 +226,7 @@ export class Socket extends Duplex {
   #abort(code: string): void {
     this.#outbox.length = 0
     this.#hasSentEnd = true
-    if (!this.process.isDead) this.destroy(errnoError(code, this.remoteAddress))
+    if (!this.process.isDead) runAs(this.process, () => this.destroy(errnoError(code, this.remoteAddress)))
   }
 
   #receive(segment: Buffer | 'FIN'): void {

@@ -5,10 +5,12 @@ import { constants } from 'node:os'
 import { Readable, Writable } from 'node:stream'
 import type { EntryPoints, Program } from './bundle.ts'
 import type { StartCommand } from './child-process.ts'
+import { runAs } from './context.ts'
 import { cryptoOf } from './crypto.ts'
 import { fetchOf } from './http.ts'
 import { createProcess, endProcess, errnoError, MAIN_PATH, type Machine, type Process } from './machine.ts'
 import { requireOf } from './modules.ts'
+import { StrongRef, withGlobalThis } from './shared-globals.ts'
 import { clocksOf, timersOf } from './timers.ts'
 
 type Signal = keyof typeof constants.signals
@@ -25,15 +27,6 @@ export interface Spawned extends EntryPoints {
   readonly exited: Promise<number>
 }
 
-/** A weak reference that is never cleared, because garbage collection is not deterministic. */
-class StrongRef<T> {
-  readonly deref: () => T
-
-  constructor(target: T) {
-    this.deref = () => target
-  }
-}
-
 /** A signal without a listener ends the process. */
 export function sendSignal(process: Process, signal: Signal): void {
   if (signal === 'SIGKILL' || !process.signal(signal)) endProcess(process)
@@ -44,7 +37,7 @@ export function spawn(program: Program, machine: Machine, options: SpawnOptions 
   const exited = Promise.withResolvers<number>()
   process.cleanups.add(() => exited.resolve(128 + constants.signals.SIGKILL))
   const nodeProcess = nodeProcessOf(process, options, exited.resolve)
-  process.signal = (name) => nodeProcess.emit(name)
+  process.signal = (name) => runAs(process, () => nodeProcess.emit(name))
   const clocks = clocksOf(process)
   const crypto = cryptoOf(process.random)
   const shared = { process: nodeProcess, crypto, performance: clocks.performance }
@@ -53,7 +46,7 @@ export function spawn(program: Program, machine: Machine, options: SpawnOptions 
     void child.cli()
     return { exited: child.exited, kill: (signal) => sendSignal(child.process, signal) }
   }
-  const globals: Record<string | symbol, unknown> = {
+  process.globals = withGlobalThis({
     ...timersOf(process),
     ...clocks,
     BroadcastChannel: EventTarget, // libp2p's peer store listens for the lock requests of other threads
@@ -65,12 +58,16 @@ export function spawn(program: Program, machine: Machine, options: SpawnOptions 
       resolve: () => `file://${MAIN_PATH}`
     }),
     simulatedRandom: process.random.fraction,
+    RangeError,
     WeakRef: StrongRef
-  }
-  globals.globalThis = globals.global = new Proxy(globals, {
-    get: (own, key) => (key in own ? own[key] : Reflect.get(globalThis, key))
   })
-  return { ...program(globals), process, exited: exited.promise }
+  const { cli, library } = program(process.globals)
+  return {
+    cli: () => runAs(process, cli),
+    library: () => runAs(process, library),
+    process,
+    exited: exited.promise
+  }
 }
 
 /** The global `process`. */

@@ -104,15 +104,29 @@ export function clocksOf(process: Process) {
     })
     return signal
   }
-  const replaced: Record<PropertyKey, unknown> = { timeout, any }
   return {
     performance: { now: () => scheduler.nowMs - startedMs, timeOrigin: now() },
-    Date: new Proxy(Date, {
-      construct: (real, args) => Reflect.construct(real, args.length === 0 ? [now()] : args),
-      get: (real, key) => (key === 'now' ? now : Reflect.get(real, key))
-    }),
-    AbortSignal: new Proxy(AbortSignal, {
-      get: (real, key) => (Object.hasOwn(replaced, key) ? replaced[key] : Reflect.get(real, key))
-    })
+    Date: dateWith(now),
+    AbortSignal: abortSignalWith({ timeout, any })
   }
+}
+
+/** `Date` on another clock. */
+export function dateWith(now: () => number): DateConstructor {
+  function SimulatedDate(...args: unknown[]): Date {
+    return Reflect.construct(
+      Date,
+      args.length === 0 ? [now()] : args,
+      new.target === SimulatedDate ? Date : new.target
+    )
+  }
+  const { parse, UTC, prototype } = Date
+  return Object.assign(SimulatedDate, { now, parse, UTC, prototype }) as unknown as DateConstructor
+}
+
+/** `AbortSignal` with other static functions. */
+export function abortSignalWith(replaced: Record<PropertyKey, unknown>): typeof AbortSignal {
+  return new Proxy(AbortSignal, {
+    get: (real, key) => (Object.hasOwn(replaced, key) ? replaced[key] : Reflect.get(real, key))
+  })
 }

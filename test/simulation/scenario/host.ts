@@ -4,6 +4,7 @@ import { posix } from 'node:path'
 import type { Client, ClientOptions } from '@cairn/client'
 import type { Files } from '../../support/edits.ts'
 import type { Library } from '../machine/bundle.ts'
+import { runAs } from '../machine/context.ts'
 import { contentOf, Disk } from '../machine/disk.ts'
 import { fileCallsOf } from '../machine/file-calls.ts'
 import { fetchOf } from '../machine/http.ts'
@@ -166,7 +167,10 @@ export class Host {
   withLibrary<T>(what: string, program: (library: Library) => PromiseLike<T>): Promise<T> {
     this.#record(`library: ${what}`)
     const { process, library } = spawn(this.#sim.program, this.machine)
-    return runToEnd(process, library().then(program))
+    return runToEnd(
+      process,
+      runAs(process, () => library().then(program))
+    )
   }
 
   /** The same, with a client of its node. */
