@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { cidOf, dagBlocks, keyOf } from '@cairn/blocks'
-import { hasOnlyGroupClaims, isClaimGroupName, ownerOfClaim, TESTNET_RULES } from '@cairn/core'
+import { hasOnlyGroupClaims, internalRefKind, ownerOfClaim, TESTNET_RULES } from '@cairn/core'
 import { serveNode } from '@cairn/gateway'
 import { type CairnNode, createNode, type NodeOptions } from '@cairn/node'
 import { openStore } from '@cairn/store'
@@ -230,7 +230,7 @@ siblings('the states of a backup share one claim, and a sibling frees them one b
     const refs = await lost.node.refs.list(lost.node.id)
     assert.is(refs.filter(({ metadata }) => hasOnlyGroupClaims(metadata)).length, 3)
     assert.not.ok(
-      refs.some(({ name }) => isClaimGroupName(name)),
+      refs.some(({ name }) => internalRefKind(name) === 'claim-group'),
       'the group is hidden'
     )
     const phrase = await world.phraseOf(lost)

@@ -53,7 +53,7 @@ fields('the check finds each way to name a key', () => {
     "const LOG = 'bucket.log'"
   ]
   for (const text of direct) assert.is(violations('x.ts', text).length, 1, text)
-  assert.equal(violations('x.ts', "fieldOf(ref.metadata, 'title') ?? metadata.bucket"), [])
+  assert.equal(violations('x.ts', 'decodePin(ref)?.title ?? metadata.bucket'), [])
 })
 
 fields('no other source names the key of a field', () => {
@@ -62,7 +62,7 @@ fields('no other source names the key of a field', () => {
   )
   none(
     [...new Set(sources)].flatMap((path) => violations(path, textOf(path))),
-    'use fieldOf, hasField or withFields'
+    'use decodeRecord, facetsOf or withFields'
   )
 })
 

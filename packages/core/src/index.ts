@@ -305,8 +305,6 @@ export {
   forkClaimsToMake,
   type Holding,
   includesRoot,
-  isDamageAccepted,
-  isDamaged,
   LOGGED_ROOTS_MAX,
   type LoggedRoot,
   type NameClaimer,
@@ -377,12 +375,11 @@ export {
   withTrailingHorizon
 } from './refs/rules/horizon.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
+export { decodePin, decodeRecord, facetsOf, hasBucketHistory, recordType } from './refs/rules/meaning.ts'
 export {
   encodeField,
   encodeFields,
   fieldKey,
-  fieldOf,
-  hasField,
   haveSameFields,
   includesFields,
   isFieldKey,
@@ -414,7 +411,7 @@ export {
   UPLOAD_TOMBSTONE_SEQUENCE
 } from './refs/rules/pin-claims.ts'
 export { mergePuts, putsOf } from './refs/rules/pin-puts.ts'
-export { LINEAGE_PREFIX, promotedBody, soleVoterOf } from './refs/rules/promotion.ts'
+export { LINEAGE_PREFIX, promotedBody } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export {
   compareRefs,
@@ -457,14 +454,12 @@ export {
 } from './refs/rules/replica-change.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
 export { setBackOf } from './refs/rules/set-back.ts'
-export { isRemovedByFork, isRestated, isUnseenPut, restating } from './refs/rules/stale-pins.ts'
+export { isRemovedByFork, isUnseenPut, restating } from './refs/rules/stale-pins.ts'
 export {
   DIRECTORY_NAME,
   INVITE_NAME_PREFIX,
   type InternalRefKind,
   internalRefKind,
-  isClaimGroupName,
-  isTrashName,
   KEYS_BUCKET,
   TRASH_NAME_PREFIX
 } from './refs/rules/system-names.ts'

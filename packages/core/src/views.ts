@@ -21,7 +21,7 @@ import { isAsleep, isPeerOnline, onlineMembers } from './placement/holders.ts'
 import { eligibilityFor } from './refs/eligibility.ts'
 import { restoreDowntime, withDowntime } from './refs/friends.ts'
 import { restoreRoster, withRoster } from './refs/roster.ts'
-import { fieldOf } from './refs/rules/metadata.ts'
+import { facetsOf } from './refs/rules/meaning.ts'
 import { majorityOf, refId } from './refs/rules/record.ts'
 import type { RefContext } from './refs/state.ts'
 import { changedSince, knownRef } from './refs/table.ts'
@@ -74,7 +74,8 @@ export function logView(core: Core, owner: PeerId, nowMs: () => number): LogView
     namedLogs() {
       for (const id of changedSince(table, version) ?? [...open.keys(), ...table.stored.keys()]) {
         const record = table.stored.get(id)?.entry.best?.record
-        const header = record?.root !== undefined && record.owner === owner && fieldOf(record.metadata, 'log')
+        const header =
+          record?.root !== undefined && record.owner === owner && facetsOf(record.metadata).bucket?.log
         if (record && header) open.set(id, { record, header })
         else open.delete(id)
       }

@@ -7,9 +7,8 @@ import { trashEntryOf } from '@cairn/blocks'
 import {
   createRefWorklist,
   forkPinTerms,
-  hasField,
   type InternalRefKind,
-  internalRefKind,
+  recordType,
   refsToVisit,
   resolvingForks,
   toRefName
@@ -55,8 +54,8 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
       if (entry.forks.length === 0) forked.ids.delete(entry.id)
       const record = entry.forks.length > 0 ? entry.best?.record : undefined
       if (record?.owner !== shell.claimer.id || !isCollectorOf(shell, record)) return
-      const kind = hasField(record.metadata, 'pin') ? 'pin' : internalRefKind(record.name)
-      if (kind !== undefined) await shell.during(merges[kind](record.name))
+      const type = recordType(record)
+      if (type !== 'name' && type !== 'directory') await shell.during(merges[type](record.name))
     })
   return runPeriodically(SCAN_MS, scan, (error) =>
     shell.log('warn', `a fork was not merged, and will be tried again: ${asCairnError(error).message}`)
@@ -85,7 +84,7 @@ async function merge(
   for (const { root, ...fork } of forks) if (root !== undefined) await add?.({ ...fork, root }, before)
   const ref = (await latest(shell, name)) ?? before
   const metadata = resolvingForks(
-    hasField(ref.metadata, 'pin') ? withPutsOfForks(ref, forks) : ref.metadata,
+    recordType(ref) === 'pin' ? withPutsOfForks(ref, forks) : ref.metadata,
     forks
   )
   await swap(shell, ref, { root: ref.root && 'same', metadata })

@@ -1,6 +1,6 @@
 /** The part of `CairnNode` for names. */
 import { parseCid } from '@cairn/blocks'
-import { CairnError, checkRefName, isClaimGroupName, type PeerId } from '@cairn/core'
+import { CairnError, checkRefName, type PeerId, recordType } from '@cairn/core'
 import type { CairnNode } from './api/node.ts'
 import type { RefRequest } from './api/refs.ts'
 import { checkCopiesOfName } from './claims/copy-check.ts'
@@ -50,7 +50,7 @@ export function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Sibling
     checkCopies: (ref, check) => checkCopiesOfName(shell, ref, check),
     lossToken: () => lossToken(shell),
     list: async (owner) =>
-      (await refs.list(owner, { checkpoints: true })).filter(({ name }) => !isClaimGroupName(name)),
+      (await refs.list(owner, { checkpoints: true })).filter((ref) => recordType(ref) !== 'claim-group'),
     carried: () => shell.core.refs.table.stored.size
   }
 }

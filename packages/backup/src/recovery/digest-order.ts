@@ -2,7 +2,7 @@
 import { parseCid } from '@cairn/blocks'
 import type { Client, RefState } from '@cairn/client'
 import { rootsKept } from '@cairn/client/internal'
-import { fieldOf, isUnreadable, withFields, withoutFields } from '@cairn/core'
+import { facetsOf, isUnreadable, withFields, withoutFields } from '@cairn/core'
 
 type Metadata = Record<string, string>
 
@@ -14,7 +14,7 @@ export function digestsFor(
   now: Pick<RefState, 'root' | 'history' | 'keep' | 'metadata'>,
   root: NonNullable<RefState['root']>
 ): { metadata?: Metadata } {
-  const records = [...(fieldOf(now.metadata, 'digests') ?? [])]
+  const records = [...(facetsOf(now.metadata).digests ?? [])]
   const position = rootsKept(now).findIndex((retained) => retained.equals(root))
   if (position < 1 || position >= records.length) return {}
   const digests = [...records.splice(position, 1), ...records]
@@ -33,7 +33,7 @@ export async function rollbackMetadata(
   const isLive = now.root !== undefined && !now.expired
   // A name that was removed or has expired passes nothing on by itself.
   const update = { ...(!isLive && { metadata: now.metadata }), ...digestsFor(now, root) }
-  const [current] = fieldOf(update.metadata, 'digests') ?? []
+  const [current] = facetsOf(update.metadata).digests ?? []
   try {
     if (current !== undefined) await client.getBlock(parseCid(current), { signal })
     return { ...update, lacksDigests: false }

@@ -1,7 +1,7 @@
 /** Warnings after a backup state was read: it is incomplete, or its name is behind the latest state. */
 import { labelOfTitle, parseStateTitle } from '@cairn/blocks'
 import type { Ref } from '@cairn/client'
-import { CairnError, hasField, operand, safe } from '@cairn/core'
+import { CairnError, facetsOf, operand, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isListedIncomplete } from '../migrations/undescribed.ts'
 import { incompleteText } from '../policy/messages.ts'
@@ -44,7 +44,7 @@ async function mayBeBackup({ signal, ...context }: Context, what: string): Promi
   const { ref } = await client.meant(what, { signal })
   return (
     ref !== undefined &&
-    hasField((await client.refs.get(ref.name, { owner: ref.owner, signal })).metadata, 'backupReport')
+    facetsOf((await client.refs.get(ref.name, { owner: ref.owner, signal })).metadata).hasBackupReport
   )
 }
 

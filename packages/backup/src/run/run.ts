@@ -6,7 +6,7 @@
 import { labelOfTitle } from '@cairn/blocks'
 import type { NodeInfo } from '@cairn/client'
 import { provenRoot } from '@cairn/client/internal'
-import { CairnError, hasField, quoted, safe } from '@cairn/core'
+import { CairnError, facetsOf, quoted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { BackupResult, SavedState } from '../api/results.ts'
 import type { FileSelection } from '../files/file-selection.ts'
@@ -190,7 +190,7 @@ async function save(context: Context, plan: Plan): Promise<Saved> {
     : await addState(client, { ...terms, name, root, atMs: nextStateMs(states, Date.now()) }, signal)
   const title = isUnchanged ? latest.name : titleAt(name, atMs)
   // An existing state must claim the lost blocks that this run has stored again.
-  if (isUnchanged && hasField(ref?.metadata, 'damage'))
+  if (isUnchanged && facetsOf(ref?.metadata).isDamaged)
     await client.pins.add(root, { ...terms, name: labelOfTitle(title), signal })
   if (settingsText(settings) !== '') reporter.info(`Later backups also use: ${settingsText(settings)}`)
   const summary = await summarize(context, put, latest)

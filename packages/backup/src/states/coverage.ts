@@ -9,7 +9,7 @@ import type { GetBlock } from '@cairn/blocks'
 import { parseStateTitle } from '@cairn/blocks'
 import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
 import type { Client, Ref } from '@cairn/client'
-import { hasField } from '@cairn/core'
+import { facetsOf } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
 import { excludingPaths, ignoringAsRecorded, type RecordedRules } from '../files/ignore-rules.ts'
@@ -68,7 +68,7 @@ export async function coverageOf(
     const hasUnknownGaps = isPartial || (omissions === undefined && unread.count > unread.paths.length)
     return { ...today, description, sources, part, hasHidden, hasUnknownGaps }
   }
-  if (ref === undefined || !hasField(ref.metadata, 'backupReport') || record.isUnreadable === true)
+  if (ref === undefined || !facetsOf(ref.metadata).hasBackupReport || record.isUnreadable === true)
     return undefined
   const sources = await recordedSources(root, record, getBlock)
   const hasUnknownGaps = isListedIncomplete(root, ref.metadata)

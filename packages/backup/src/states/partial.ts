@@ -4,7 +4,7 @@
  * the backup. A name, unlike a pin, claims only what each update adds.
  */
 import type { Client, Ref } from '@cairn/client'
-import { CairnError, fieldOf, omitUndefined, operand, safe, withFields } from '@cairn/core'
+import { CairnError, facetsOf, omitUndefined, operand, safe, withFields } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { PARTIAL, removeSideName, sideNamesOf } from './side-names.ts'
 import { statesOf } from './states.ts'
@@ -49,8 +49,8 @@ export async function savePartial(
   const { own, foreign, unrelated } = await sideNamesOf(client, { name, isEncrypted }, PARTIAL, signal)
   if (own.length === 0 && foreign.length + unrelated.length > 0)
     throw new CairnError('BAD_NAME', `the name ${safe(partialNameOf(name))} is in use`)
-  const [record] = isEncrypted ? [] : (fieldOf(ofBackup, 'digests') ?? [])
-  const put = fieldOf(ofBackup, 'put')
+  const { put, digests = [] } = facetsOf(ofBackup)
+  const [record] = isEncrypted ? [] : digests
   // The proof of copies only holds for the backup's own name.
   const fields = {
     put: put && { ...put, proof: undefined },

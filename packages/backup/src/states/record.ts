@@ -6,7 +6,14 @@
 import { sealLabel } from '@cairn/blocks'
 import type { Client, Ref } from '@cairn/client'
 import { BACKUP_RECORD, openBackupRecord } from '@cairn/client/internal'
-import { BACKUP_SETTINGS, backupReportOf, encodeFields, fieldOf, isFieldKey, METADATA_MAX } from '@cairn/core'
+import {
+  BACKUP_SETTINGS,
+  backupReportOf,
+  encodeFields,
+  facetsOf,
+  isFieldKey,
+  METADATA_MAX
+} from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { incompleteListIn } from '../migrations/undescribed.ts'
 import type { BackupRun, BackupSettings } from '../policy/settings.ts'
@@ -57,7 +64,7 @@ export async function recordOf(
 
 /** The root and the end of the last run that updated the name, whatever the name points to now. */
 export function lastRunOf({ metadata }: Ref): { root: string; atMs: number } | undefined {
-  const report = fieldOf(metadata, 'backupReport')
+  const report = facetsOf(metadata).backupReport
   return report && { root: report.root, atMs: report.atMs }
 }
 

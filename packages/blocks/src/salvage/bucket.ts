@@ -4,7 +4,7 @@
  * later salvage restores what has returned.
  */
 
-import { type FieldChanges, fieldOf, hasField, includesFields } from '@cairn/core'
+import { type FieldChanges, facetsOf, includesFields, isGuardedBucket } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { ObjectChange } from '../bucket/change.ts'
 import { compareKeys, FIRST_KEY, HIDDEN } from '../bucket/keys.ts'
@@ -153,7 +153,7 @@ async function resetSettings(state: Salvage): Promise<Salvaged['fields']> {
     lifecycle: _lifecycle,
     ...rest
   } = decodeSettings(await find(state, SETTINGS_KEY))
-  const rules = fieldOf(state.metadata, 'rules')
+  const rules = facetsOf(state.metadata).bucket?.rules
   const settings: BucketSettings = {
     ...rest,
     ...((rules === 'lock' || rules === 'versioning') && { versioning: 'enabled' }),
@@ -241,8 +241,7 @@ const isPlaceholder = ({ lost, etag }: ObjectAttributes): boolean => lost === tr
 /** A bucket without counters gets them when they are first needed, unless its rules rely on them. */
 async function recount(state: Salvage): Promise<void> {
   const { tree, draft, metadata } = state
-  if (!(hasField(metadata, 'rules') || hasField(metadata, 'isCounted') || (await find(state, USAGE_KEY))))
-    return
+  if (!(isGuardedBucket(metadata) || (await find(state, USAGE_KEY)))) return
   const view = viewOfSnapshot({
     get: (key) => find(state, key),
     page: (options) => pageOf(tree, draft.getBlock, { ...options, ignoreLost: true })

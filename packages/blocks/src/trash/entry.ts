@@ -2,7 +2,7 @@
  * Trash entry: what undoes one deletion or move. It is a hidden ref whose root is a bucket of the affected
  * objects alone, so nodes of every version retain it like any other name.
  */
-import { isTrashName, type PeerId } from '@cairn/core'
+import { type PeerId, recordType } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 
 /** The root of format 1 is a bucket, and that of format 2 a directory. */
@@ -52,7 +52,8 @@ export function trashEntryOf(ref: {
 }): TrashEntry | undefined {
   const { owner, root, metadata } = ref
   const action = metadata.action === 'move' || metadata.action === 'remove' ? metadata.action : 'delete'
-  if (root === undefined || !isTrashName(ref.name) || metadata.trash !== FORMATS[action]) return undefined
+  if (root === undefined || recordType(ref) !== 'trash' || metadata.trash !== FORMATS[action])
+    return undefined
   const { id = '', name = '', label = '' } = metadata
   return {
     id,

@@ -2,7 +2,7 @@
 
 import type { LeaseRenewal, LeaseRenewalRequest, RenewedOwner } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
-import { CairnError, fromRefName, isClaimGroupName, isPersonal } from '@cairn/core'
+import { CairnError, fromRefName, internalRefKind, isPersonal } from '@cairn/core'
 import type { Command } from 'commander'
 import { ADOPT_SUMMARY, adoptAdvice } from '../migrations/lost-node-key.ts'
 import { EXIT } from '../output/failure.ts'
@@ -145,9 +145,10 @@ async function warnOfFailures(session: Session, { failed }: Pick<LeaseRenewal, '
   const refs = await (await session.client()).refs.list({ all: true, signal })
   const plainNames = new Map(refs.map(({ hiddenAs, name }) => [hiddenAs, name]))
   for (const { name, reason } of failed.slice(0, FAILURES_MAX)) {
-    const title = isClaimGroupName(name)
-      ? 'the states of a backup'
-      : (plainNames.get(name) ?? fromRefName(name))
+    const title =
+      internalRefKind(name) === 'claim-group'
+        ? 'the states of a backup'
+        : (plainNames.get(name) ?? fromRefName(name))
     out.warn(`${safe(title)}: ${safe(reason)}`)
   }
   if (failed.length > FAILURES_MAX)

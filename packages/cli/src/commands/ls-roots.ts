@@ -4,7 +4,7 @@ import { leaseStatus, lostRootTest, withFileBytes } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin, Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'
-import { CairnError, hasField, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
+import { CairnError, facetsOf, hasBucketHistory, internalRefKind, KEYS_BUCKET, lastEdit } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
 import { keyIds } from '../session/keys.ts'
 import type { Session } from '../session/session.ts'
@@ -47,7 +47,7 @@ export async function listRoots(session: Session): Promise<void> {
   const owners = await client.refs.owners(signal)
   const { open, owner: shared } = (await client.node()).network
   const refs = (await namesOf(session, open)).filter(
-    ({ root, name }) => root !== undefined && !isTrashName(name)
+    ({ root, name }) => root !== undefined && internalRefKind(name) !== 'trash'
   )
   const isResolved = resolvesByName(refs, owners, open)
   const sizes = await bucketSizes(
@@ -131,7 +131,7 @@ async function bucketSizes(
   refs: readonly Ref[],
   signal: AbortSignal
 ): Promise<Map<Ref, number>> {
-  const isBucket = (ref: Ref) => hasField(ref.metadata, 'createdMs', 'dedup')
+  const isBucket = (ref: Ref) => hasBucketHistory(facetsOf(ref.metadata))
   const waiting = refs.filter(
     (ref) => isBucket(ref) && putFacts(ref) === undefined && ref.name !== KEYS_BUCKET
   )

@@ -1,7 +1,7 @@
 /** `cairn mirror`: read replicas of names on one node. */
 import { resolve } from 'node:path'
 import type { Mirror, Promoted } from '@cairn/client'
-import { CairnError, hasField, omitUndefined } from '@cairn/core'
+import { CairnError, facetsOf, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { splitOff } from '../local/mirror-split.ts'
 import { count, duration, operand, plural, quoted, safe, size } from '../output/format.ts'
@@ -78,7 +78,7 @@ async function promote(fullSession: Session, ref: string, command: Command): Pro
   out.info(`promoted, owned by ${promoted.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
   for (const line of lagText(behind)) out.info(line)
   out.info(`to let other nodes vote on it again: cairn ref share ${operand(promoted.ref.name)}`)
-  if (hasField(promoted.ref.metadata, 'createdMs')) {
+  if (facetsOf(promoted.ref.metadata).createdMs !== undefined) {
     out.info("S3 serves only the network's buckets; to serve this one now, promote it with --network new")
     out.info(`or, once the network has a quorum: cairn ref set NEW-BUCKET ${promoted.ref.root}`)
   }

@@ -1,7 +1,7 @@
 /** `cairn recover` and `cairn ref recover`: their options and output. `backup/src/recovery` has the steps. */
 import { isTopLost, type RecoveryEvent, type RecoveryRow, recoverName, recoverNames } from '@cairn/backup'
 import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
-import { CairnError, DIRECTORY_NAME, isClaimGroupName, isTrashName, KEYS_BUCKET } from '@cairn/core'
+import { CairnError, DIRECTORY_NAME, internalRefKind, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
 import { damageText, dataLost, lostTopText, type Remedies } from '../output/damage.ts'
 import { operand, plural, quoted, safe } from '../output/format.ts'
@@ -103,8 +103,8 @@ function warnOfRisk(
 }
 
 function titleOf({ name, label }: RecoveryRow): string {
-  if (isClaimGroupName(name)) return '(the states of a backup)'
-  return label ?? LABELS.get(name) ?? (isTrashName(name) ? '(a trash entry)' : name)
+  if (internalRefKind(name) === 'claim-group') return '(the states of a backup)'
+  return label ?? LABELS.get(name) ?? (internalRefKind(name) === 'trash' ? '(a trash entry)' : name)
 }
 const labelOf = (row: RecoveryRow): string => safe(titleOf(row))
 

@@ -4,7 +4,7 @@ import { diffVersions, rollbackMetadata } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin, RefState, TrashEntry } from '@cairn/client'
 import { rootsKept, splitOwner } from '@cairn/client/internal'
-import { CairnError, hasField, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
+import { CairnError, facetsOf, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
 import { operand, safe } from '../output/format.ts'
@@ -110,8 +110,8 @@ async function rollback(
   const { refs } = client
   const now = await refs.get(name, { signal })
   // The trash has the files of a deletion even when the state before it has been collected.
-  const entries =
-    sequence === undefined && hasField(now.metadata, 'dedup') ? await trashOf(client, now, signal) : []
+  const hasEdits = facetsOf(now.metadata).bucket?.dedup !== undefined
+  const entries = sequence === undefined && hasEdits ? await trashOf(client, now, signal) : []
   const entry = entries.find(({ id }) => id === lastEdit(now).step)
   if (entry !== undefined) return await restoreFromTrash({ out, signal }, client, entry)
   if (entries.length > 0)

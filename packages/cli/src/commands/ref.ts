@@ -3,7 +3,7 @@
 import { warnOfNameCollisions } from '@cairn/backup'
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
 import { splitOwner } from '@cairn/client/internal'
-import { isTrashName, omitUndefined } from '@cairn/core'
+import { omitUndefined, recordType } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, replacedText } from '../output/refs.ts'
@@ -161,7 +161,7 @@ function printRef(out: Session['out'], found: RefState): void {
 async function listRefs({ out, signal, ...session }: Session, command: Command): Promise<void> {
   const { all = false } = command.opts<{ all?: boolean }>()
   const listed = await (await session.client()).refs.list({ all, signal })
-  const refs = listed.filter(({ name }) => !isTrashName(name))
+  const refs = listed.filter((ref) => recordType(ref) !== 'trash')
   const columns = ['NAME', '>SEQ', '>REPLICAS', '>LIFETIME', ...(all ? ['OWNER'] : []), 'CID']
   await out.list(refs, columns, (ref) => [
     safe(ref.name),

@@ -3,7 +3,7 @@
 import { remainsOfBackup } from '@cairn/backup'
 import { encryptedRoot, parseStateTitle } from '@cairn/blocks'
 import type { Client, Meant, Pin, TrashEntry } from '@cairn/client'
-import { CairnError, fieldOf, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
+import { CairnError, facetsOf, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
 import { confirm } from '../session/confirm.ts'
@@ -102,7 +102,7 @@ async function nameToRemove(
 ): Promise<RootToRemove> {
   const ref = await readToRemove(session, client, name, flags)
   await checkUnlocked(session, client, { what, root: ref.root, labels: [ref] }, flags.force)
-  if (fieldOf(ref.metadata, 'rules') === 'versioning' && flags.yes !== true)
+  if (facetsOf(ref.metadata).bucket?.rules === 'versioning' && flags.yes !== true)
     await confirm(session, `${safe(name)} is a versioned bucket. All its versions will be removed with it.`)
   return { type: 'name', ref }
 }

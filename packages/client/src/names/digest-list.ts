@@ -1,5 +1,5 @@
 /** The `digests` metadata of a name: the CIDs of its digest records, newest first. */
-import { CairnError, encodeField, fieldOf, isUnreadable } from '@cairn/core'
+import { CairnError, encodeField, facetsOf, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import type { Ref, RefSetOptions } from './ref-types.ts'
@@ -23,7 +23,7 @@ export async function plainDigests(
   before: Ref,
   { root, keep = before.keep, signal }: Pick<RefSetOptions, 'keep' | 'signal'> & { root: CID }
 ): Promise<string[] | undefined> {
-  const records = fieldOf(before.metadata, 'digests')
+  const records = facetsOf(before.metadata).digests
   if (records === undefined) return undefined
   const mayBePlain = async (root: CID): Promise<boolean> => {
     try {

@@ -6,11 +6,11 @@ import { type Mirror, type Promoted, parseCid } from '@cairn/blocks'
 import {
   CairnError,
   decodeRefBody,
+  facetsOf,
   fromHex,
   fromRefName,
   MIRROR_LEASE_MS,
   type PeerId,
-  soleVoterOf,
   toHex,
   toRefName
 } from '@cairn/core'
@@ -228,7 +228,7 @@ function soleMatch<T extends { owner: string; name: string }>(ref: string, found
 function checkedDraft(json: Json, { owner, name, from }: { owner: PeerId; name: string; from: Promoted }) {
   const body = decodeRefBody(fromHex(String(json.body)))
   const same = body.owner === owner && body.name === name && body.root?.join() === from.root.bytes.join()
-  if (same && body.sequence === 1 && soleVoterOf(body) !== undefined) return body
+  if (same && body.sequence === 1 && facetsOf(body.metadata).soleVoter !== undefined) return body
   throw new CairnError('BAD_MESSAGE', 'the node drafted a ref that differs from the request')
 }
 

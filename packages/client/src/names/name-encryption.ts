@@ -1,5 +1,5 @@
 /** Whether a name is encrypted. Later puts then are too, even after its lifetime has ended. */
-import { expiredEncryption, hasField, METADATA_MAX, withFields, withoutFields } from '@cairn/core'
+import { expiredEncryption, facetsOf, METADATA_MAX, withFields, withoutFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { currentRef } from './read-before-update.ts'
 import type { Ref, Refs } from './ref-types.ts'
@@ -20,7 +20,7 @@ export async function isNameEncrypted(
 ): Promise<boolean | undefined> {
   const ref = await currentRef(reader.refs, name, signal)
   if (ref === undefined) return undefined
-  const isFlagged = hasField(ref.metadata, 'isEncrypted')
+  const isFlagged = facetsOf(ref.metadata).isEncrypted === true
   if (ref.root !== undefined) return isFlagged || (await reader.isEncrypted(ref.root, { signal }))
   return ref.expired && (expiredEncryption(ref) ?? ref.hiddenAs) !== undefined ? true : undefined
 }

@@ -3,7 +3,7 @@
  * listings and the next put need no block reads.
  */
 
-import { encodeFields, fieldKey, fieldOf, METADATA_MAX, type PutField, withFields } from '@cairn/core'
+import { encodeFields, facetsOf, fieldKey, METADATA_MAX, type PutField, withFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Ref } from './ref-types.ts'
 
@@ -27,14 +27,14 @@ export function withPutOf(
   metadata: Ref['metadata'],
   { cid, size }: { cid: CID; size: number }
 ): Ref['metadata'] {
-  const put = fieldOf(metadata, 'put')
+  const { put } = facetsOf(metadata)
   return put
     ? withFields(metadata, { put: { ...put, root: `${cid}`, bytes: size, proof: undefined } })
     : metadata
 }
 
 function currentPut({ root, metadata }: Pick<Ref, 'root' | 'metadata'>): PutField | undefined {
-  const put = fieldOf(metadata, 'put')
+  const { put } = facetsOf(metadata)
   return put?.root === `${root}` ? put : undefined
 }
 

@@ -2,7 +2,7 @@
  * Client API for names: verified reads from any node, updates with a node's key or the application's own, and
  * resolution of `name/path`.
  */
-import { CairnError, fieldOf, hasOneOwner, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
+import { CairnError, decodePin, hasOneOwner, isLikePeerId, type PeerId, toRefName } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { listOfAll } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
@@ -73,7 +73,7 @@ async function listRefs(context: RefContext, options: RefListOptions): Promise<R
   const lists = (isByOwner ? owners : [undefined]).map((owner) => list(context, { ...filter, owner }, signal))
   return (await Promise.all(lists))
     .flat()
-    .filter((ref) => (pins || !fieldOf(ref.metadata, 'pin')) && owners?.includes(ref.owner) !== false)
+    .filter((ref) => (pins || !decodePin(ref)?.isWellFormed) && owners?.includes(ref.owner) !== false)
 }
 
 /** Undefined for all owners. */

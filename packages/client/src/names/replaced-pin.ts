@@ -1,7 +1,7 @@
 /** The pin of a replaced version. Loaded on the first update that replaces a root. */
 import {
   CairnError,
-  hasField,
+  facetsOf,
   REPLACED_RETENTION_MS,
   replacedVersionLabel,
   shouldRetainReplaced
@@ -49,7 +49,7 @@ export async function pinIfDiscarded(
   const { name, root, sequence, replicas, lifetimeMs, hiddenAs } = before
   // Such a bucket retains no earlier state, and no folder of the user has what was written to it by key.
   const isBucket =
-    before.keep === 0 && hasField(before.metadata, 'createdMs') && putFacts(before) === undefined
+    before.keep === 0 && facetsOf(before.metadata).createdMs !== undefined && putFacts(before) === undefined
   let bytes = 0
   const origin = { ...(foreign === true && { foreign }), ...(isBucket && { isBucket }) }
   try {

@@ -3,7 +3,7 @@
  * a file's attributes, and the digest record. The other blocks of a file are retained with its root.
  */
 import { CODECS, dagBlocks, type GetBlock, idOfCid, isInlined, readNode, sealLabel } from '@cairn/blocks'
-import { CairnError, hasField, omitUndefined } from '@cairn/core'
+import { CairnError, facetsOf, omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { createDecryptingReader, type DecryptingReader } from '../encryption/decrypting-reader.ts'
@@ -141,7 +141,7 @@ async function stateOfRef(
   signal: AbortSignal | undefined
 ): Promise<CountedState | undefined> {
   const current = await currentRef(refs, name, signal)
-  if (current?.root === undefined || current.lifetimeMs > 0 || hasField(current.metadata, 'damage'))
+  if (current?.root === undefined || current.lifetimeMs > 0 || facetsOf(current.metadata).isDamaged)
     return undefined
   const { root, sequence } = current
   const records = retainedRecords(current).slice(0, 1)

@@ -1,7 +1,7 @@
 /** The latest state of each backup, and its copies. A count reads all folders, so it is the last resort. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
 import type { DagStatus, Pin } from '@cairn/blocks/api'
-import { BACKUP_STATE_LABEL, backupReportOf, hasField } from '@cairn/core'
+import { BACKUP_STATE_LABEL, backupReportOf, facetsOf } from '@cairn/core'
 import { leastCopies } from '../names/least-copies.ts'
 import { writerOf } from '../names/put-metadata.ts'
 import type { Ref } from '../names/ref-types.ts'
@@ -45,7 +45,7 @@ export function latestBackups({ refs, pins }: Listing, network: Network, nowMs: 
     const { atMs, unread } = report
     if (state !== undefined && state.atMs > atMs && !state.root.equals(root)) state.source ??= source
     else {
-      const damage = damageOf(hasField(ref.metadata, 'damage'))
+      const damage = damageOf(facetsOf(ref.metadata).isDamaged)
       latest.set(name, { name: isLocked ? undefined : name, root, atMs, replicas, source, unread, ...damage })
     }
   }

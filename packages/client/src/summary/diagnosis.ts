@@ -1,7 +1,7 @@
 /** The operator's diagnosis, without the ciphertext of names and without the names that Cairn hides. */
 import { HIDDEN_PREFIX, type NameProblem } from '@cairn/blocks'
 import type { Safety } from '@cairn/blocks/api'
-import { isClaimGroupName, refNameArgument } from '@cairn/core'
+import { internalRefKind, refNameArgument } from '@cairn/core'
 import { nameList } from './wording.ts'
 
 const HIDDEN_NAME = new RegExp(`${HIDDEN_PREFIX}[\\w-]+`, 'g')
@@ -13,8 +13,8 @@ export function withoutCiphertext(text: string): string {
 /** `cairn recover` covers all of the user's names. Other commands need the name as its owner knows it. */
 function commandOf({ name, command }: NameProblem): string {
   const argument = refNameArgument(name)
-  if (!command.includes(argument) || !(name.startsWith(HIDDEN_PREFIX) || isClaimGroupName(name)))
-    return command
+  const isOpaque = name.startsWith(HIDDEN_PREFIX) || internalRefKind(name) === 'claim-group'
+  if (!command.includes(argument) || !isOpaque) return command
   return command.replace(`ref recover ${argument}`, 'recover').replace(argument, 'NAME')
 }
 

@@ -1,6 +1,6 @@
 /** One state of a bucket, which the client reads itself from the signed root. */
 import { bucketOver, type GetBlock, readNode, recordCids, type StoredObject } from '@cairn/blocks'
-import { fieldOf } from '@cairn/core'
+import { facetsOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
@@ -44,7 +44,7 @@ export async function treeOfRoot(
 ): Promise<BucketTree> {
   const first = await get(root)
   if (readNode(root, first).type === 'bucket') return { root, get, infoOf: (one) => one }
-  const [digests] = recordCids(fieldOf(metadata, 'digests'))
+  const [digests] = recordCids(facetsOf(metadata).digests)
   const overlay = bucketOver({ cid: root, name, modifiedMs: 0, digests }, first)
   return {
     root: overlay.cid,

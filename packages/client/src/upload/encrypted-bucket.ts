@@ -34,8 +34,8 @@ import {
   CairnError,
   createClientWriter,
   expiredEncryption,
+  facetsOf,
   fromRefName,
-  hasField,
   isGuardedBucket,
   NO_VERSION,
   type PreparedCommit,
@@ -235,7 +235,7 @@ async function prepare(
   const secret = await secretAt(deps, before)
   if (secret === undefined) return { refused: writes.map(() => notEncrypted(name)), update: undefined }
   const view = { get: (key: string) => getObject(before, key, get) }
-  const floorMs = hasField(metadata, 'hasLifecycle') ? await dateFloorOf(view) : 0
+  const floorMs = facetsOf(metadata).bucket?.hasLifecycle === true ? await dateFloorOf(view) : 0
   const dated = writes.map((write) => write.map((change) => withDateFloor(change, floorMs)))
   const { changes, refused } = await settle(dated, view.get)
   const deleted = changes.flatMap(({ key, object }) => (object === undefined ? [key] : []))

@@ -1,6 +1,6 @@
 /** Final step of a put under a name: points the ref to the new root, with size and digest metadata. */
 
-import { type CopiesProof, declinesRetention, encodeFields, fieldOf, withoutFields } from '@cairn/core'
+import { type CopiesProof, declinesRetention, encodeFields, facetsOf, withoutFields } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { digestsAfter, plainDigests } from '../names/digest-list.ts'
 import { withEncryptionFlag } from '../names/name-encryption.ts'
@@ -63,7 +63,7 @@ export async function pointRef(
   const earlierDigests =
     before && root.encrypted
       ? await plainDigests(deps.reader, before, { ...options, root: root.cid, signal })
-      : fieldOf(before?.metadata, 'digests')
+      : facetsOf(before?.metadata).digests
   const [writer] = await refs.owners(signal)
   const metadata = await metadataOf(
     before,

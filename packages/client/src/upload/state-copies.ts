@@ -2,7 +2,7 @@
  * The copies of the state that a put under a name commits. Receipts cover the blocks that the put has sent or
  * claimed. The blocks that it has skipped count with the copies that a node has found, and no others count.
  */
-import { CairnError, hasField } from '@cairn/core'
+import { CairnError, facetsOf } from '@cairn/core'
 import { checkTrees } from '../names/copy-count.ts'
 import type { Ref } from '../names/ref-types.ts'
 import type { UploadRoot } from '../nodes/upload-blocks.ts'
@@ -34,7 +34,8 @@ export async function checkState(upload: Upload, ref: RefToPoint, root: UploadRo
   return {
     proof(before) {
       // A put without digests leaves the name an earlier record, which it has not counted.
-      const hasOtherRecord = !skips && root.digests === undefined && hasField(before?.metadata, 'digests')
+      const hasOtherRecord =
+        !skips && root.digests === undefined && facetsOf(before?.metadata).digests !== undefined
       const isComplete = Math.min(skipped, tally.replicas) >= tally.wanted && !hasOtherRecord
       const inheritsGaps = mayLackClaims(before) && before?.root !== undefined
       if (inheritsGaps || lossToken === undefined) return undefined

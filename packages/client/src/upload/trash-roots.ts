@@ -12,7 +12,7 @@ import {
   type TreeEntry,
   treeBlocks
 } from '@cairn/blocks'
-import { BACKUP_STATE_LABEL, CairnError, fieldOf, omitUndefined } from '@cairn/core'
+import { BACKUP_STATE_LABEL, CairnError, facetsOf, omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { getFile } from '../download/get.ts'
 import { nameDecryptor } from '../names/encrypted-names.ts'
@@ -140,7 +140,7 @@ function* entriesOf(items: readonly Item[]): Generator<TreeEntry> {
   const sizes = new Map(
     items.flatMap(({ root, bytes, metadata }) => [
       [root, bytes] as const,
-      ...(fieldOf(metadata, 'digests') ?? []).map((record) => [record, 0] as const)
+      ...(facetsOf(metadata).digests ?? []).map((record) => [record, 0] as const)
     ])
   )
   for (const [cid, size] of sizes)

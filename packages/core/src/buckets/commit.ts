@@ -6,7 +6,8 @@
 import { CairnError } from '../base/errors.ts'
 import { createLru } from '../base/lru.ts'
 import type { Runtime, Task } from '../base/task.ts'
-import { fieldOf, hasField, withFields } from '../refs/rules/metadata.ts'
+import { facetsOf } from '../refs/rules/meaning.ts'
+import { withFields } from '../refs/rules/metadata.ts'
 import {
   type BatchReply,
   failedReply,
@@ -74,7 +75,7 @@ export function createBatchCommitter<Ref extends BucketRecord, Request, Update>(
       const round: Round<Ref, Request> = { name, batches, proposed: new Set(), committed: undefined }
       const known = lastCommitted.get(name)
       // A record that names a log lacks its entries, and one with a lifetime may have expired.
-      const isUsable = known && !hasField(known.metadata, 'log') && !known.lifetimeMs
+      const isUsable = known && facetsOf(known.metadata).bucket?.hasLog !== true && !known.lifetimeMs
       const cached = isUsable && maySucceed(known) ? known : undefined
       lastCommitted.delete(name)
       try {
@@ -161,7 +162,7 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
   { ref, isCached, full }: SwapAttempt<LiveBucket<Ref>>
 ): Task<BatchReply[] | undefined> {
   const { name, batches, proposed } = round
-  const before = readDedup(fieldOf(ref.metadata, 'dedup'), ref)
+  const before = readDedup(facetsOf(ref.metadata).bucket?.dedup, ref)
   const group = { name, batches, before, full, wasProposed: proposed.size > 0 }
   const decision = yield* decideGroup(traits, group, (requests) => prepare(ref, requests))
   const { newBatches, update, table, needsCommit, repliesAt } = decision
@@ -170,7 +171,7 @@ function* tryCommit<Ref extends BucketRecord, Request, Update>(
     const metadata = withFields(ref.metadata, { dedup })
     return register.swap(name, { from: ref, to, metadata, reserve: full !== undefined })
   }
-  if (!hasField(ref.metadata, 'dedup')) {
+  if (facetsOf(ref.metadata).bucket?.dedup === undefined) {
     // Without a table, a conflict in the first commit would leave its outcome unknown.
     yield* swap('same', writeDedup(before))
     return undefined

@@ -4,7 +4,8 @@
  * ref's metadata. Invariant: the field is void once a writer that does not maintain it has changed the root.
  */
 
-import { fieldOf, hasField, withFields } from '../refs/rules/metadata.ts'
+import { facetsOf } from '../refs/rules/meaning.ts'
+import { fieldKey, withFields } from '../refs/rules/metadata.ts'
 import { METADATA_MAX } from '../refs/rules/record.ts'
 import type { BucketMetadata } from './ports.ts'
 
@@ -36,7 +37,7 @@ export interface LastEdit extends Edit {
 
 export function lastEdit({ sequence, root, history, metadata }: EditedRef): LastEdit {
   const replaced = history.find((past) => `${past.root}` !== `${root}`)?.sequence ?? 0
-  const edit = fieldOf(metadata, 'lastEdit')
+  const edit = facetsOf(metadata).bucket?.lastEdit
   const isCurrent = edit !== undefined && edit.rootSequence > replaced && edit.rootSequence <= sequence
   return isCurrent
     ? { sequence: edit.sequence, timeMs: edit.timeMs, step: edit.step }
@@ -52,7 +53,7 @@ export function withEdit(
   metadata: BucketMetadata,
   edit: Edit | undefined
 ): BucketMetadata {
-  if (!hasField(metadata, 'lastEdit') && Object.keys(metadata).length + LATER_KEYS >= METADATA_MAX)
+  if (!(fieldKey('lastEdit') in metadata) && Object.keys(metadata).length + LATER_KEYS >= METADATA_MAX)
     return metadata
   const rootSequence = (from?.sequence ?? 0) + 1
   const last = from && (edit === undefined || edit.step !== undefined) ? lastEdit(from) : undefined

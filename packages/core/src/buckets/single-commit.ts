@@ -6,7 +6,8 @@
 import { CairnError } from '../base/errors.ts'
 import type { Runtime, Task } from '../base/task.ts'
 import { isGuardedBucket, writtenByNodesOnly } from '../refs/rules/bucket-guard.ts'
-import { encodeField, fieldOf, withFields } from '../refs/rules/metadata.ts'
+import { facetsOf } from '../refs/rules/meaning.ts'
+import { encodeField, withFields } from '../refs/rules/metadata.ts'
 import { fromRefName } from '../refs/rules/name.ts'
 import { METADATA_VALUE_BYTES_MAX } from '../refs/rules/record.ts'
 import { noSuchBucket, outcomeUnknown } from './batch.ts'
@@ -47,10 +48,10 @@ function* commitOnce<Ref extends BucketRecord, Update>(
       isIdempotent: true,
       freesSpace: () => freesSpace,
       *attempt({ ref, full }) {
-        const table = readDedup(fieldOf(ref?.metadata, 'dedup'), ref ?? NO_VERSION)
+        const table = readDedup(facetsOf(ref?.metadata).bucket?.dedup, ref ?? NO_VERSION)
         const stamp = { session: id, serial: 0, base: base ?? table.version }
         const { type } = batchStatus(table, stamp)
-        if (type === 'committed' || fieldOf(ref?.metadata, 'commitIds')?.includes(id)) return 'done'
+        if (type === 'committed' || facetsOf(ref?.metadata).bucket?.commitIds?.includes(id)) return 'done'
         if (type === 'expired' && base !== undefined) return outcomeUnknown(name)
         const planned = yield* plan(ref)
         if (planned === 'done' || CairnError.is(planned)) return planned
@@ -145,7 +146,7 @@ export function* commitClientTree<Ref extends BucketRecord, Update>(
         })
       }
       const metadata = ref?.root === undefined ? tree.metadata : ref.metadata
-      const commitIds = [id, ...(fieldOf(metadata, 'commitIds') ?? [])]
+      const commitIds = [id, ...(facetsOf(metadata).bucket?.commitIds ?? [])]
       while (encodeField('commitIds', commitIds).length > METADATA_VALUE_BYTES_MAX) commitIds.pop()
       return { to: yield* tree.update(), metadata: withFields(metadata, { commitIds }) }
     }

@@ -2,17 +2,10 @@
  * The description of what a record retains. The mark, the sweep, `status`, `whatif`, `recover`, `usage` and
  * `fsck` all walk these trees, so they cannot disagree on what is retained. It depends on no claim.
  */
-import {
-  digestRoots,
-  isDamageAccepted,
-  isDamaged,
-  type NameClaimer,
-  type RetentionFields
-} from '../refs/rules/claims.ts'
-import { hasField } from '../refs/rules/metadata.ts'
+import { digestRoots, type NameClaimer, type RetentionFields } from '../refs/rules/claims.ts'
+import { facetsOf, recordType } from '../refs/rules/meaning.ts'
 import type { RefRecord } from '../refs/rules/record.ts'
 import { keptRoots } from '../refs/rules/retention.ts'
-import { isClaimGroupName } from '../refs/rules/system-names.ts'
 import type { Reach } from './fsck.ts'
 
 type CidParser = Pick<NameClaimer, 'parseCid'>
@@ -53,13 +46,12 @@ export function describeRetention(
   return { record, forks, kind: kindOf(record), damage: damageOf(record), trees }
 }
 
-function kindOf({ name, metadata }: RefRecord): Retention['kind'] {
-  if (isClaimGroupName(name)) return 'claim-group'
-  return hasField(metadata, 'pin') ? 'pin' : 'name'
+function kindOf(record: RefRecord): Retention['kind'] {
+  const type = recordType(record)
+  return type === 'claim-group' || type === 'pin' ? type : 'name'
 }
 
 /** A removal may copy the metadata of a damaged state. */
 function damageOf(record: RefRecord): Retention['damage'] {
-  if (record.root === undefined || !isDamaged(record)) return 'none'
-  return isDamageAccepted(record) ? 'accepted' : 'unaccepted'
+  return (record.root && facetsOf(record.metadata).damage) ?? 'none'
 }

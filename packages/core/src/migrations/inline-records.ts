@@ -4,12 +4,12 @@
  * write-ahead log. Whoever finishes it must therefore store its blocks first.
  */
 
-import { fieldOf } from '../refs/rules/metadata.ts'
+import { facetsOf } from '../refs/rules/meaning.ts'
 import type { RefRecord } from '../refs/rules/record.ts'
 
 /** Whether the record may have been proposed before its blocks were stored. */
 export function isInline({ metadata, sequence, predecessors }: RefRecord): boolean {
   if (predecessors.length !== 1) return false
   // A later record that merely copies the metadata has another sequence.
-  return fieldOf(metadata, 'inlineSequence') === sequence
+  return facetsOf(metadata).inlineSequence === sequence
 }

@@ -7,7 +7,7 @@
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
-import { fieldOf } from '../refs/rules/metadata.ts'
+import { facetsOf } from '../refs/rules/meaning.ts'
 import { compareRefs, type RefRecord } from '../refs/rules/record.ts'
 import { keptRoots } from '../refs/rules/retention.ts'
 
@@ -308,7 +308,7 @@ function expireLease(mirror: Mirror): MirrorAction[] {
 /** Whether two records keep the same roots and the same digests. */
 function retainsSame(a: RefRecord, b: RefRecord): boolean {
   const retainedText = (record: RefRecord): string => {
-    const digests = fieldOf(record.metadata, 'digests')
+    const { digests } = facetsOf(record.metadata)
     return [record.keep, digests, ...keptRoots(record).map(toHex)].join()
   }
   return retainedText(a) === retainedText(b)

@@ -7,7 +7,7 @@ import { catchingUp } from './eligibility.ts'
 import { friendsConfiguration, friendsView, isSignedByNode } from './friends.ts'
 import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { hasField } from './rules/metadata.ts'
+import { recordType } from './rules/meaning.ts'
 import { unwantedChanges, withoutUncommitted } from './rules/withdrawal.ts'
 import type { RefContext, Refs } from './state.ts'
 import { directoryRecord, electorateOf } from './table.ts'
@@ -41,7 +41,8 @@ export function buildDraft(
   const { roster } = refs
   const { id, best, rivals } = entry
   const before = best?.record.electorate
-  const isPin = hasField(want.metadata ?? best?.record.metadata ?? [], 'pin')
+  const metadata = want.metadata ?? best?.record.metadata ?? []
+  const isPin = recordType({ name: want.name, metadata }) === 'pin'
   const friends = friendsView(refs, holders)
   const electorate = (factor: number): PeerId[] => {
     if (friends !== undefined && isSignedByNode(friends, want.owner, isPin))

@@ -10,7 +10,7 @@ import type { KeptMember } from '../membership/state.ts'
 import { type Holders, isAsleep, isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { type NodeRoster, rosterOrder } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
-import { hasField } from './rules/metadata.ts'
+import { recordType } from './rules/meaning.ts'
 import { ELECTORATE_MIN, type RefRecord, refSlot } from './rules/record.ts'
 import { isSiblingOf, type RefTable } from './table.ts'
 
@@ -110,10 +110,11 @@ export function isSignedByNode({ friends, table }: FriendsView, owner: PeerId, i
  */
 export function maintainsVoters(
   { table, holders }: FriendsView,
-  { owner, electorate, metadata }: Pick<RefRecord, 'owner' | 'electorate' | 'metadata'>
+  record: Pick<RefRecord, 'owner' | 'name' | 'electorate' | 'metadata'>
 ): boolean {
+  const { owner, electorate } = record
   if (owner === table.self) return true
-  if (!isOwnKey(table, owner) || holders.standing.has(owner) || hasField(metadata, 'pin')) return false
+  if (!isOwnKey(table, owner) || holders.standing.has(owner) || recordType(record) === 'pin') return false
   const siblings = electorate.filter((peer) => isOwnKey(table, peer) && holders.standing.has(peer))
   return siblings.length === 0 || siblings.includes(table.self)
 }
@@ -159,15 +160,15 @@ export function friendsConfiguration(
  */
 export function needsFriendsConfiguration(
   view: FriendsView,
-  record: OwnedRef & Pick<RefRecord, 'electorate' | 'lifetimeMs' | 'metadata'>
+  record: OwnedRef & Pick<RefRecord, 'name' | 'electorate' | 'lifetimeMs' | 'metadata'>
 ): boolean {
   const { table, holders } = view
-  const { electorate, lifetimeMs, metadata } = record
+  const { electorate, lifetimeMs } = record
   if (!hasMajorities([electorate], (peer) => isPeerOnline(holders, peer))) return false
   const next = friendsConfiguration(view, record, electorate)
   // No ref is reconfigured for a sleeper, and none of the thousands of pins for a mere restart.
   const counts = (peer: PeerId) =>
-    hasField(metadata, 'pin')
+    recordType(record) === 'pin'
       ? holders.standing.has(peer)
       : isPeerOnline(holders, peer) || isAsleep(holders, peer)
   if (next.filter(counts).length > electorate.filter(counts).length) return true

@@ -6,8 +6,7 @@ import { friendsView, maintainsVoters, needsFriendsConfiguration, serversOf } fr
 import { hasQuorumOnline, openProposal } from './open-proposals.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { hasField } from './rules/metadata.ts'
-import { soleVoterOf } from './rules/promotion.ts'
+import { facetsOf, recordType } from './rules/meaning.ts'
 import type { RefRecord } from './rules/record.ts'
 import type { RefAction, RefContext, Refs } from './state.ts'
 import { isStrandedPin } from './stranded-pins.ts'
@@ -114,20 +113,20 @@ function isResponsibleFor({ table, gc }: Refs, holders: Holders, { id, owner }: 
 
 function isReconfigurationDue(refs: Refs, { holders, nowMs }: RefContext, record: RefRecord): boolean {
   const { table, gc, roster, directory } = refs
-  const { id, owner, root, lifetimeMs, metadata } = record
+  const { id, owner, root, lifetimeMs } = record
   if (id === directory?.id) return false
   if (isStrandedPin(roster, record)) return true
   const friends = friendsView(refs, holders)
   // The voters of a removed name decide whether it exists. They are not replaced in a public network.
   if (root === undefined && ((directory ?? friends) === undefined || !isListed(record))) return false
-  const isPin = hasField(metadata, 'pin')
+  const isPin = recordType(record) === 'pin'
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
   if (isPin && owner !== table.self && lifetimeMs > 0) return false
   // An expired pin must not come back.
   const best = knownRef(table, id)?.entry.best
   if (isPin && best !== undefined && isUnlisted(gc, table, best, nowMs)) return false
-  if (soleVoterOf(record) !== undefined) return false
+  if (facetsOf(record.metadata).soleVoter !== undefined) return false
   if (friends !== undefined) return needsFriendsConfiguration(friends, record)
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
   return roster === undefined || lifetimeMs > 0 || isPin

@@ -11,7 +11,7 @@ import { type Holders, isAsleep, isPeerOnline } from '../placement/holders.ts'
 import { checkIntervalMs } from '../seats/leases.ts'
 import type { SeatRules } from '../seats/rules.ts'
 import type { KnownRef } from './rules/entry.ts'
-import { soleVoterOf } from './rules/promotion.ts'
+import { facetsOf } from './rules/meaning.ts'
 import { ELECTORATE_MIN, type RefRecord } from './rules/record.ts'
 import { isStrandedExpiringPin } from './stranded-pins.ts'
 import { mayHaveMoreVoters } from './table.ts'
@@ -54,7 +54,7 @@ export function needsRenewal(context: SiblingContext, owner: PeerId): boolean {
 export function needsVotersFromSibling(context: SiblingContext, record: RefRecord): boolean {
   const { siblings, holders, isAmongFriends = false, replacesSleepers = false } = context
   if (!siblings.includes(record.owner) || !isOffline(holders, record.owner)) return false
-  if (soleVoterOf(record) !== undefined) return false
+  if (facetsOf(record.metadata).soleVoter !== undefined) return false
   // A reconfiguration restarts a lifetime, so it is the last resort.
   if (record.lifetimeMs > 0) return isStrandedExpiringPin(holders, record)
   const electorate = record.electorate.filter((peer) => !(replacesSleepers && isAsleep(holders, peer)))

@@ -9,7 +9,7 @@ import type { PeerId } from '../base/block.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
 import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
-import { hasField } from './rules/metadata.ts'
+import { recordType } from './rules/meaning.ts'
 import type { RefRecord } from './rules/record.ts'
 
 /** Whether too few of these voters are still among the network's nodes to form a quorum. */
@@ -19,8 +19,8 @@ export function isQuorumGone(voters: RefRecord['voters'], nodes: { has(peer: Pee
 
 /** A removed pin counts too: without a quorum its removal is never final, and nothing is released. */
 export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord): boolean {
-  const { metadata, electorate } = record
-  if (roster === undefined || !hasField(metadata, 'pin')) return false
+  const { electorate } = record
+  if (roster === undefined || recordType(record) !== 'pin') return false
   return isQuorumGone([electorate], roster.nodes)
 }
 
@@ -29,7 +29,7 @@ export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord)
  * pin with a lifetime counts, because no user comes to remove it. A node that is alone cannot tell.
  */
 export function isStrandedExpiringPin(holders: Holders, record: RefRecord): boolean {
-  const { root, metadata, lifetimeMs, electorate } = record
-  if (root === undefined || lifetimeMs === 0 || !hasField(metadata, 'pin')) return false
+  const { root, lifetimeMs, electorate } = record
+  if (root === undefined || lifetimeMs === 0 || recordType(record) !== 'pin') return false
   return isQuorumGone([electorate], holders.standing) && onlineMembers(holders).length > 1
 }

@@ -9,7 +9,7 @@ import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
-import { hasField } from './rules/metadata.ts'
+import { recordType } from './rules/meaning.ts'
 import type { RefRecord } from './rules/record.ts'
 import { isQuorumGone } from './stranded-pins.ts'
 
@@ -17,7 +17,7 @@ import { isQuorumGone } from './stranded-pins.ts'
 export function unfinishedPin({ best, rivals }: RefEntry): RefRecord | undefined {
   const proposal = rivals.at(-1)?.record
   if (proposal?.root === undefined || best?.record.root !== undefined) return undefined
-  if (!hasField(proposal.metadata, 'pin')) return undefined
+  if (recordType(proposal) !== 'pin') return undefined
   // A recovery outranks even a later removal, which has ended the claims that it relies on.
   return best === undefined || proposal.predecessors.includes(best.record.hash) ? proposal : undefined
 }

@@ -7,7 +7,7 @@ import type { PeerId } from '../base/block.ts'
 import { isBelowFloor, openGroups } from '../refs/rules/catch-up.ts'
 import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
-import { hasField } from '../refs/rules/metadata.ts'
+import { recordType } from '../refs/rules/meaning.ts'
 import { DIRECTORY_NAME } from '../refs/rules/system-names.ts'
 import type { LocalRef } from '../refs/table.ts'
 
@@ -42,8 +42,8 @@ export function refProblems(
   for (const { entry } of refs) {
     const record = (entry.best ?? entry.rivals.at(-1))?.record
     if (record === undefined) continue
-    const { owner, name, root, electorate, metadata } = record
-    if (hasField(metadata, 'pin')) continue
+    const { owner, name, root, electorate } = record
+    if (recordType(record) === 'pin') continue
     const isDirectory = name === DIRECTORY_NAME && root === undefined
     if (isDirectory && entry.best === undefined) continue
     const exists = isDirectory || entry.best?.record.root !== undefined

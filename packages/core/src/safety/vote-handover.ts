@@ -9,7 +9,7 @@ import { type Holders, isPeerOnline, onlineMembers } from '../placement/holders.
 import { catchingUp } from '../refs/eligibility.ts'
 import { hasMajorities } from '../refs/rules/directory.ts'
 import { recordsOf } from '../refs/rules/entry.ts'
-import { hasField } from '../refs/rules/metadata.ts'
+import { recordType } from '../refs/rules/meaning.ts'
 import type { Refs } from '../refs/state.ts'
 
 /** Interval between checks, and the time without progress after which the node gives up, ms. */
@@ -70,7 +70,7 @@ function namesNeeding({ refs, holders }: Node, staying: readonly PeerId[]): Name
   return [...stored.values()].flatMap(({ entry }) => {
     const known = entry.best === undefined ? recordsOf(entry) : [entry.best, ...entry.rivals]
     const record = known[0]?.record
-    if (record === undefined || hasField(record.metadata, 'pin')) return []
+    if (record === undefined || recordType(record) === 'pin') return []
     const { owner, name, root } = record
     const isShared = owner === refs.gc.shared
     if (!isShared && (owner === self || isGone(owner) || root === undefined)) return []

@@ -44,7 +44,7 @@ function viewWith(dialable: readonly PeerId[]): FriendsView {
 }
 
 const isDue = (view: FriendsView, electorate: PeerId[], terms = {}) =>
-  needsFriendsConfiguration(view, { ...REF, electorate, lifetimeMs: 0, metadata: [], ...terms })
+  needsFriendsConfiguration(view, { ...REF, name: 'a', electorate, lifetimeMs: 0, metadata: [], ...terms })
 
 const friends = suite('voters among friends')
 
@@ -126,7 +126,7 @@ friends('the names of a machine that is gone fall to one of its siblings', () =>
   const view = viewWith([SERVER])
   view.table.persons.set(ANN, [ANN, CAT, DAN])
   const maintains = (owner: PeerId, electorate: PeerId[], metadata: RefMetadata = []) =>
-    maintainsVoters(view, { owner, electorate, metadata })
+    maintainsVoters(view, { owner, name: 'a', electorate, metadata })
   setState(view, [BOB, DAN], 'dead')
   assert.not(maintains(DAN, [DAN, SERVER, BOB]), 'it may only be asleep')
   removeExpiredMembers(view.holders, 1_000 * HOUR_MS)

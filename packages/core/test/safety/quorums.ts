@@ -46,7 +46,13 @@ quorums(
 
 quorums('a pending proposal needs its own voters too', () => {
   const known = (electorate: number[]): KnownRef => {
-    const fields = { root: Uint8Array.of(1), metadata: [], voters: [], electorate: electorate.map(peer) }
+    const fields = {
+      name: 'a',
+      root: Uint8Array.of(1),
+      metadata: [],
+      voters: [],
+      electorate: electorate.map(peer)
+    }
     return { record: fields as unknown as RefRecord, receipts: new Map() }
   }
   const entry: RefEntry = { id: '', best: known([0]), rivals: [known([0, 1, 2])], forks: [] }

@@ -3,7 +3,7 @@
  * whose root has changed, and never scans: a bucket without counters has no size.
  */
 import { type BucketQuota, type BucketUsage, decodeCounters, USAGE_KEY } from '@cairn/blocks'
-import { CairnError, fromRefName, hasField } from '@cairn/core'
+import { CairnError, facetsOf, fromRefName } from '@cairn/core'
 import type { CairnNode, RefRecordView } from '@cairn/node'
 import { isHidden } from '@cairn/node/routes'
 import { gauge, type Metric, samplesOf } from './metrics-format.ts'
@@ -59,7 +59,7 @@ export function createBucketMetrics({
 }
 
 function isBucket({ name, root, metadata }: RefRecordView): boolean {
-  return root !== undefined && hasField(metadata, 'createdMs') && !isHidden(fromRefName(name))
+  return root !== undefined && facetsOf(metadata).createdMs !== undefined && !isHidden(fromRefName(name))
 }
 
 function sizeMetrics(sizes: ReadonlyMap<string, BucketSize>): Metric[] {

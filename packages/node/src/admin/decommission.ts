@@ -9,11 +9,11 @@ import {
   CairnError,
   counted,
   type Departure,
-  fieldOf,
+  decodePin,
   handOverVotes,
-  isClaimGroupName,
   mayLeave,
   members,
+  recordType,
   sleepingStoringMembers
 } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
@@ -183,11 +183,9 @@ function copiesText(copies: number): string {
 /** Names and pins whose replication factor exceeds `copies`. */
 async function namesAbove(shell: DecommissionDeps, copies: number): Promise<string> {
   const refs = await shell.refs.list()
-  const short = refs.filter(({ name, replicas }) => !isClaimGroupName(name) && replicas > copies)
+  const short = refs.filter((ref) => recordType(ref) !== 'claim-group' && ref.replicas > copies)
   if (short.length === 0) return ''
-  const named = short
-    .slice(0, NAMES_SHOWN_MAX)
-    .map(({ name, metadata }) => fieldOf(metadata, 'title') ?? name)
+  const named = short.slice(0, NAMES_SHOWN_MAX).map((ref) => decodePin(ref)?.title ?? ref.name)
   const more = short.length > named.length ? ` and ${short.length - named.length} more` : ''
   return ` (${named.join(', ')}${more})`
 }

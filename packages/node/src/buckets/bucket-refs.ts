@@ -3,7 +3,7 @@
  * acknowledged only once they and its record are durable on a quorum.
  */
 import { type Block, isInlined, linksOf, type Transaction } from '@cairn/blocks'
-import { CairnError, type Edit, hasField, isUnreadable, noSuchBucket } from '@cairn/core'
+import { CairnError, type Edit, facetsOf, isUnreadable, noSuchBucket } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView, RefRequest, RefView } from '../api/refs.ts'
 import { coalesce } from '../base/batcher.ts'
@@ -73,7 +73,7 @@ export function createBucketRefs({ refs, reads, claimer }: BucketRefsDeps): Buck
   const bucketRefs: BucketRefs = {
     async readLatest(name) {
       const found = await bucketRefs.readRecord(name)
-      if (found === undefined || !hasField(found.metadata, 'log')) return found
+      if (found === undefined || facetsOf(found.metadata).bucket?.hasLog !== true) return found
       return await refs.get({ owner: claimer.id, name }, { latest: true })
     },
     async readRecord(name) {
@@ -109,7 +109,7 @@ export function createBucketRefs({ refs, reads, claimer }: BucketRefsDeps): Buck
         graceful: files.some(({ bytes }) => bytes !== undefined)
       }
       // A lifetime would end the bucket's versions and locks with it.
-      const lifetime = hasField(request.metadata, 'rules') ? { lifetimeMs: 0 } : {}
+      const lifetime = facetsOf(request.metadata).bucket?.rules !== undefined ? { lifetimeMs: 0 } : {}
       const update = { ...request, ...lifetime, root: roots.root, settle: true }
       return refs.set(name, update, claimer, { added, bucket: true, foldsLog })
     }

@@ -10,15 +10,7 @@ import {
   SETTINGS_KEY,
   VERSIONS_PREFIX
 } from '@cairn/blocks'
-import {
-  CairnError,
-  createLru,
-  distancesOf,
-  fromRefName,
-  hasField,
-  isClaimGroupName,
-  toRefName
-} from '@cairn/core'
+import { CairnError, createLru, distancesOf, facetsOf, fromRefName, recordType, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, GetOptions, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -218,7 +210,7 @@ export function createBuckets(
     buckets,
     names: async () =>
       (await refs.list(claimer.id)).flatMap(
-        (ref) => (hasField(ref.metadata, 'hasLifecycle') && bucketOf(ref)?.name) || []
+        (ref) => (facetsOf(ref.metadata).bucket?.hasLifecycle && bucketOf(ref)?.name) || []
       ),
     agreedTime: clocks.agreedTime,
     hasTrustedPeers: () => claimer.shared && clocks.hasPeers(),
@@ -237,6 +229,7 @@ export function createBuckets(
 
 /** Pins and claim groups have the same owner, but are not buckets. */
 function bucketOf(ref: RefRecordView): Bucket | undefined {
-  if (ref.root === undefined || pinOf(ref) !== undefined || isClaimGroupName(ref.name)) return undefined
+  if (ref.root === undefined || pinOf(ref) !== undefined || recordType(ref) === 'claim-group')
+    return undefined
   return { name: fromRefName(ref.name), createdMs: timesOf(ref.metadata).createdMs }
 }

@@ -23,7 +23,7 @@ import {
   commitRemoval,
   createBucketLeader,
   encodeFields,
-  hasField,
+  facetsOf,
   horizonWindowMs,
   leaderView,
   omitUndefined,
@@ -206,7 +206,7 @@ async function swap(
     ...request,
     ...retention,
     metadata:
-      from === undefined || hasField(next, 'log')
+      from === undefined || facetsOf(next).bucket?.hasLog === true
         ? withoutHorizon(next)
         : withTrailingHorizon(from, next, { ...clock, hasUploads })
   })

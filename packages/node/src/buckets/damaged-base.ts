@@ -3,7 +3,7 @@
  * loss, so each read finds that out by itself.
  */
 import { type BucketSnapshot, type GetBlock, getObject, isInlined, pageOf } from '@cairn/blocks'
-import { CairnError, fromRefName, hasField } from '@cairn/core'
+import { CairnError, facetsOf, fromRefName } from '@cairn/core'
 import { isLost } from '../blocks/lost-blocks.ts'
 import { type LossScanDeps, withLossScan } from '../names/loss-scan.ts'
 import type { BucketRef, BucketTree } from './trees.ts'
@@ -11,7 +11,7 @@ import type { BucketRef, BucketTree } from './trees.ts'
 type DamagedBaseDeps = LossScanDeps
 
 export function withLossChecks(shell: DamagedBaseDeps, ref: BucketRef, tree: BucketTree): BucketSnapshot {
-  if (!tree.isOverBase || !hasField(ref.metadata, 'damage')) return tree
+  if (!tree.isOverBase || !facetsOf(ref.metadata).isDamaged) return tree
   const getBlock: GetBlock = (cid) =>
     tree.getBlock(cid).catch(async (cause: unknown) => {
       if (!(await isLost(shell, cid, cause))) throw cause

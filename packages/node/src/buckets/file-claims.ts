@@ -3,7 +3,7 @@
  * above the collection horizon, and the parts of a file that the bucket retains already.
  */
 import { type Applied, keptAs, keyOf, type Transaction } from '@cairn/blocks'
-import { hasField, isAboveHorizon, refId } from '@cairn/core'
+import { facetsOf, isAboveHorizon, refId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DirectUpload, UploadTarget } from '../api/files.ts'
 import { targetOf } from '../claims/upload-targets.ts'
@@ -102,7 +102,7 @@ export async function abandonClaims(
  * upload. The bucket retains them, so their claims are live, unless they were lost with their blocks.
  */
 async function consumedFiles({ ref, tree, accepted }: Commit): Promise<CID[]> {
-  if (hasField(ref.metadata, 'damage')) return []
+  if (facetsOf(ref.metadata).isDamaged) return []
   const { find = tree.get } = tree.lost ?? {}
   const files: CID[] = []
   for (const request of accepted.filter((one) => one.some(({ object, bytes }) => object && !bytes))) {

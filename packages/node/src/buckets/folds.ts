@@ -8,9 +8,8 @@ import {
   CairnError,
   createRefWorklist,
   type Decoded,
-  fieldOf,
+  facetsOf,
   fromRefName,
-  hasField,
   members,
   oneOf,
   onlineSlotLearners,
@@ -83,7 +82,7 @@ export function startFolds(
   /** Gives way once somebody else writes: those commits go on with the fold. */
   const foldIdle = async ({ name, root, metadata }: RefRecord): Promise<void> => {
     if (!(await isDelta(CID.decode(root as Uint8Array)))) return
-    if (fieldOf(metadata, 'log') && (await runTask(log.read(name)))?.log?.entries.length) return
+    if (facetsOf(metadata).bucket?.log && (await runTask(log.read(name)))?.log?.entries.length) return
     for (let ref = await latest(name); await isDelta(ref.root);) {
       const before = ref
       await step(name)
@@ -135,7 +134,7 @@ export function startFolds(
       try {
         if (await hasExpired(record)) continue
         const cid = CID.decode(root as Uint8Array)
-        if (!fieldOf(metadata, 'log') && !(await isDelta(cid, AbortSignal.timeout(PROBE_MS)))) continue
+        if (!facetsOf(metadata).bucket?.log && !(await isDelta(cid, AbortSignal.timeout(PROBE_MS)))) continue
         if ((await foldNow(name)) === undefined) state = 'running'
       } catch (error) {
         if (hasStopped(shell)) return 'failed'
@@ -164,7 +163,8 @@ export function startFolds(
     },
     async folded(found) {
       const { owner, name, root, metadata } = found
-      if (root === undefined || owner !== shell.claimer.id || !hasField(metadata, 'dedup')) return found
+      if (root === undefined || owner !== shell.claimer.id || facetsOf(metadata).bucket?.dedup === undefined)
+        return found
       // A root that this node cannot read is passed on: a reader of trees refuses a delta by itself.
       if (!(await isDelta(root, AbortSignal.timeout(PROBE_MS)).catch(() => false))) return found
       const ref = await foldNow(name)
@@ -176,7 +176,7 @@ export function startFolds(
   }
 }
 
-const foldedOf = ({ metadata }: BucketRef): number => fieldOf(metadata, 'log')?.folded ?? 0
+const foldedOf = ({ metadata }: BucketRef): number => facetsOf(metadata).bucket?.log?.folded ?? 0
 
 /** Only private networks write deltas, and not while space is short, because only a fold frees any. */
 export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {
@@ -187,7 +187,7 @@ export function mayWriteDeltas({ core }: Pick<Shell, 'core'>): boolean {
 
 function isLedBucket({ id, claimer, core }: FoldsDeps, record: RefRecord): boolean {
   if (record.root === undefined || record.owner !== claimer.id) return false
-  if (!hasField(record.metadata, 'dedup')) return false
+  if (facetsOf(record.metadata).bucket?.dedup === undefined) return false
   return onlineSlotLearners(core.refs.table, core.holders, record.id)[0] === id
 }
 

@@ -2,7 +2,7 @@
  * Plain buckets as this node last knew them, so that a write needs no read before its commit. The commit
  * checks everything again, and claims the blocks again if the horizon has passed an outdated sequence.
  */
-import { CairnError, createLru, fieldOf, hasField, toRefName } from '@cairn/core'
+import { CairnError, createLru, facetsOf, toRefName } from '@cairn/core'
 import type { KnownBucket } from '../api/buckets.ts'
 import type { UploadTarget } from '../api/files.ts'
 import { inlineLimit } from '../files/inline.ts'
@@ -39,12 +39,13 @@ export function createKnownBuckets(
     async find(typed) {
       try {
         const ref = shell.claimer.shared ? refs.local(toRefName(typed)) : undefined
-        if (ref === undefined || hasField(ref.metadata, 'defaultEncryption')) return undefined
+        const { bucket } = facetsOf(ref?.metadata)
+        if (ref === undefined || bucket?.defaultEncryption !== undefined) return undefined
         // Only plain buckets have a log. Reading the root could cost a round trip after each checkpoint.
-        if (!fieldOf(ref.metadata, 'log') && (await trees.secretOf(ref)) !== undefined) return undefined
+        if (!bucket?.log && (await trees.secretOf(ref)) !== undefined) return undefined
         return {
-          hasLifecycle: hasField(ref.metadata, 'hasLifecycle'),
-          mayHaveQuota: hasField(ref.metadata, 'rules'),
+          hasLifecycle: bucket?.hasLifecycle === true,
+          mayHaveQuota: bucket?.rules !== undefined,
           inlinedBytesMax: inlineLimit(shell),
           uploadTarget: () => trustedTarget(ref)
         }

@@ -11,8 +11,7 @@ import {
 } from '@cairn/blocks'
 import {
   claimSequence,
-  fieldOf,
-  hasField,
+  facetsOf,
   includesFields,
   internalRefKind,
   isAboveHorizon,
@@ -56,12 +55,13 @@ export async function isLoggable(
   requests: readonly Request[]
 ): Promise<boolean> {
   const { claimer } = shell
+  const { isDamaged, bucket } = facetsOf(ref.metadata)
   // Nodes watch the roots of internal buckets, and each state of a name that retains earlier ones is a root.
   if (!claimer.shared || internalRefKind(ref.name) !== undefined || ref.keep > 0) return false
-  if (ref.lifetimeMs > 0 || hasField(ref.metadata, 'damage')) return false
+  if (ref.lifetimeMs > 0 || isDamaged) return false
   if (requests.some((changes) => changes.some(needsRecord))) return false
   // An entry is certain to reach only the log's quorum.
-  const quorum = fieldOf(ref.metadata, 'log')?.quorum ?? Number.POSITIVE_INFINITY
+  const quorum = bucket?.log?.quorum ?? Number.POSITIVE_INFINITY
   const copies = Math.min(quorum, majorityOf(ref.electorate))
   if (needMinCopies(requests) && copies < minimumOf(shell, ref.replicas)) return false
   // A step of a fold is no reason to open a log.
@@ -150,7 +150,7 @@ export async function fold(
   )
   if (root.equals(ref.root)) return 'same'
   // After a forced recovery, the blocks may be lost like any others.
-  const isRecovery = fieldOf(ref.metadata, 'log')?.epoch !== ref.epoch
+  const isRecovery = facetsOf(ref.metadata).bucket?.log?.epoch !== ref.epoch
   const files =
     inDoubt === 0 || isRecovery ? [] : await blocksOf(shell, payloadsIn(entries.slice(-inDoubt), changes))
   return { root, nodes, files, edit: editOf(all, Date.now()) }

@@ -26,14 +26,14 @@ import {
   areLossesAccepted,
   CairnError,
   claimantOf,
+  decodeRecord,
   type FieldChanges,
-  fieldOf,
+  facetsOf,
   fromRefName,
   groupOfPin,
-  hasField,
+  hasBucketHistory,
   includesFields,
-  isClaimGroupName,
-  isDamageAccepted,
+  internalRefKind,
   isSwapConflict,
   KEYS_BUCKET,
   omitUndefined,
@@ -92,7 +92,7 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
   if (name === KEYS_BUCKET && owner === shell.claimer.id) await restoreCredentials(shell)
   const claimer = ownKey(shell, owner)
   // The group's index is rebuilt from its members first, so that the salvage finds it whole.
-  if (claimer !== undefined && isClaimGroupName(name))
+  if (claimer !== undefined && internalRefKind(name) === 'claim-group')
     await createClaimGroups({ ...shell, claimer }).reconcile(name, { gone: job.gone, afterLoss: true })
   let group: string | undefined
   const attempt = async (ref: Awaited<ReturnType<typeof read>>): Promise<Salvaged> => {
@@ -123,14 +123,14 @@ async function salvageName(job: Job, name: string, options: SalvageOptions): Pro
 async function isGroupOutdated({ shell, scan, gone }: Job, group: RefName, pin: string): Promise<boolean> {
   const ref = await shell.refs.get(group)
   if (ref === undefined) return false // the review of backup states creates it again
-  const isFlagged = hasField(ref.metadata, 'damage')
+  const isFlagged = facetsOf(ref.metadata).isDamaged
   if (isFlagged !== scan.count() > 0) return true
   return !(await storedEntries(shell, ref.root, gone)).some((entry) => entry.pin === pin)
 }
 
 async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   const { shell, scan } = job
-  const isFlagged = hasField(found.metadata, 'damage')
+  const isFlagged = facetsOf(found.metadata).isDamaged
   if (scan.count() === 0 && !isFlagged) return noLosses()
   // A pin's root never changes, and other keys' names cannot be signed here.
   const isOwn = ownKey(shell, found.owner) !== undefined
@@ -139,9 +139,8 @@ async function salvageRef(job: Job, found: BucketRef): Promise<Salvaged> {
   job.states = await earlierStatesOf(shell, ref)
   const earlier = await readableState(job, ref.root)
   // The first write by key makes a directory a bucket. If that write is lost, the directory is what remains.
-  const wasDirectory =
-    scan.isLost(ref.root) && earlier && !(await isBucket(job, { ...earlier, metadata: {} }))
-  const isRebuilt = !wasDirectory && (await isBucket(job, ref))
+  const wasDirectory = scan.isLost(ref.root) && earlier && !(await isBucket(job, earlier.root))
+  const isRebuilt = !wasDirectory && (await isBucket(job, ref.root, ref))
   const { losses, after = ref } = isRebuilt
     ? await rebuildBucket(job, ref, isOwn && pinOf(ref) === undefined && (await isInUse(shell, ref)))
     : { losses: await lossesOfDirectory(job, ref.root), after: undefined }
@@ -156,7 +155,7 @@ async function isInUse({ claimer, refs }: SalvageDeps, { owner, name }: BucketRe
 }
 
 function exceedsAcceptance({ scan }: Job, ref: BucketRef): boolean {
-  return isDamageAccepted(ref) && !areLossesAccepted(ref, scan.lost())
+  return facetsOf(ref.metadata).damage === 'accepted' && !areLossesAccepted(ref, scan.lost())
 }
 
 function damageFields({ accept, scan }: Job): FieldChanges {
@@ -177,14 +176,13 @@ async function setFields({ shell }: Job, ref: BucketRef, fields: FieldChanges): 
   return { ...(await refs.set(ref.name, update, claimer)), root: ref.root }
 }
 
-async function isBucket(
-  { shell, scan }: Job,
-  { root, metadata }: Pick<BucketRef, 'root' | 'metadata'>
-): Promise<boolean> {
+/** @param ref the record that has this root, which must tell if the root is lost */
+async function isBucket({ shell, scan }: Job, root: CID, ref?: BucketRef): Promise<boolean> {
   if (root.code !== CODECS['dag-pb']) return false
   if (!scan.isLost(root)) return readNode(root, await shell.reads.get(root)).type === 'bucket'
-  if (hasField(metadata, 'pin')) return false // a pin has a date of creation too
-  return hasField(metadata, 'createdMs', 'dedup') && fieldOf(metadata, 'put')?.root !== `${root}`
+  if (ref === undefined) return false
+  const meaning = decodeRecord(ref)
+  return meaning.type !== 'pin' && hasBucketHistory(meaning) && meaning.put?.root !== `${root}`
 }
 
 /** Only a client can read the paths in an encrypted tree. */
@@ -268,7 +266,7 @@ async function openRemains(job: Job, ref: BucketRef) {
       for (const { root } of job.states) {
         await scan.addOthers([root])
         if (scan.isLost(root)) continue
-        if (!(await isBucket(job, { root, metadata: {} }))) return
+        if (!(await isBucket(job, root))) return
         usesHistory = true
         yield root
       }
@@ -278,7 +276,7 @@ async function openRemains(job: Job, ref: BucketRef) {
       for (const root of at < 0 ? [] : roots.slice(at + 1)) {
         await scan.addOthers([root])
         if (scan.isLost(root)) continue
-        if (!(await isBucket(job, { root, metadata: {} }))) break
+        if (!(await isBucket(job, root))) break
         usesHistory = true
         return root
       }
@@ -298,9 +296,10 @@ function secretWithoutIndex(
   { name, metadata }: BucketRef,
   secrets: readonly Uint8Array[]
 ) {
-  if (hasField(metadata, 'isCounted') || shell.network.personal) return secrets[0] ?? noKey(name)
+  const { hasPut, bucket } = facetsOf(metadata)
+  if (bucket?.isCounted || shell.network.personal) return secrets[0] ?? noKey(name)
   // Rules need counters, which set a field of an encrypted bucket. A put may have replaced a plain tree.
-  const isPlain = hasField(metadata, 'rules') || (hasField(metadata, 'isPlain') && !hasField(metadata, 'put'))
+  const isPlain = bucket?.rules !== undefined || (bucket?.isPlain && !hasPut)
   if (isPlain || name === KEYS_BUCKET) return undefined
   const message = `all of ${fromRefName(name)} is lost; it may have been encrypted, so it is not rebuilt`
   throw new CairnError('DATA_LOST', message, {

@@ -38,7 +38,7 @@ import {
   CairnError,
   createLru,
   type FieldChanges,
-  fieldOf,
+  facetsOf,
   fromRefName,
   type LoggedBucket
 } from '@cairn/core'
@@ -63,7 +63,7 @@ const OVERLAYS_MAX = 100
 
 /** Creation time and put time of a name. Each defaults to the other, or to 0. */
 export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs: number; putMs: number } {
-  const createdMs = dateMs(fieldOf(metadata, 'createdMs'))
+  const createdMs = dateMs(facetsOf(metadata).createdMs)
   const putMs = putMsOf(metadata)
   return { createdMs: createdMs || putMs, putMs: putMs || createdMs }
 }
@@ -71,12 +71,12 @@ export function timesOf(metadata: Readonly<Record<string, string>>): { createdMs
 /** When the bucket got its first objects. Undefined if its ref does not record that. */
 export function sinceOf(metadata: Readonly<Record<string, string>>): number | undefined {
   const { createdMs, putMs } = timesOf(metadata)
-  return Math.max(createdMs, putMs, dateMs(fieldOf(metadata, 'bucketSinceMs'))) || undefined
+  return Math.max(createdMs, putMs, dateMs(facetsOf(metadata).bucket?.bucketSinceMs)) || undefined
 }
 
 /** Fields for the first write to a directory. One that `ref set` brought has no put time of its own. */
 export function sinceFieldOf({ root, metadata }: BucketRef, nowMs: number): FieldChanges {
-  return fieldOf(metadata, 'put')?.root === `${root}` ? {} : { bucketSinceMs: nowMs }
+  return facetsOf(metadata).put?.root === `${root}` ? {} : { bucketSinceMs: nowMs }
 }
 
 export interface BucketTree extends BucketSnapshot {
@@ -267,6 +267,6 @@ function noBucket({ name }: RefRecordView): CairnError {
 }
 
 function baseOf({ name, root, metadata }: BucketRef): Base {
-  const [digests] = recordCids(fieldOf(metadata, 'digests'))
+  const [digests] = recordCids(facetsOf(metadata).digests)
   return { cid: root, name: fromRefName(name), modifiedMs: replacedMsOf(metadata), digests }
 }

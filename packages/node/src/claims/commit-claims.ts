@@ -10,11 +10,11 @@ import {
   forkClaimsToMake,
   fromRefName,
   type Holding,
-  hasField,
   includesRoot,
   isAboveHorizon,
   type LoggedRoot,
-  type RefRecord
+  type RefRecord,
+  recordType
 } from '@cairn/core'
 import type { FinalRecords } from '../shell/names.ts'
 import type { Added } from '../shell/uploads.ts'
@@ -158,7 +158,7 @@ function logRoots({ claimedRoots }: CommitState, { id, logged }: Holding): Promi
  */
 export async function claimForks(state: CommitState, records: FinalRecords): Promise<boolean> {
   // A pin's fork has the pin's own root. Claims of the ref on it would outlast those of the pin's upload.
-  if (hasField(records.best.metadata, 'pin') && records.best.root !== undefined) return true
+  if (recordType(records.best) === 'pin' && records.best.root !== undefined) return true
   const { best, forks } = records
   const plan = forkClaimsToMake(nameClaimer(state.shell), { best, forks: [...forks, best] }, [])
   const missing = plan === undefined ? 0 : await claimAgain(state, plan)

@@ -1,15 +1,17 @@
 /** Encoding of a pin in ref metadata: its upload, size, label and claims. */
 import { HIDDEN_PREFIX, parseCid } from '@cairn/blocks'
 import {
+  decodePin,
   encodeField,
   encodeFields,
   type FieldName,
-  fieldOf,
+  facetsOf,
   fromRefName,
-  hasField,
   isFieldKey,
   PIN_CLAIM_FIELDS,
-  type RefMetadata
+  type RefBody,
+  type RefMetadata,
+  recordType
 } from '@cairn/core'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -31,25 +33,18 @@ const PIN_FIELDS: readonly FieldName[] = [
 ]
 
 /** A pin's metadata without the pin keys, for when its content gets a name with claims of its own. */
-export function withoutPin(metadata: RefMetadata): RefMetadata {
-  return hasField(metadata, 'pin') ? metadata.filter(({ key }) => !isFieldKey(key, ...PIN_FIELDS)) : metadata
+export function withoutPin({ name, metadata }: Pick<RefBody, 'name' | 'metadata'>): RefMetadata {
+  return recordType({ name, metadata }) === 'pin'
+    ? metadata.filter(({ key }) => !isFieldKey(key, ...PIN_FIELDS))
+    : metadata
 }
 
 /** Decodes a ref as a pin. Undefined for other refs, and for a removed pin. */
 export function pinOf({ owner, name, root, replicas, lifetimeMs, metadata }: RefRecordView): Pin | undefined {
-  if (root === undefined || !fieldOf(metadata, 'pin') || !isCalledBy(name, `${root.toV1()}`)) return undefined
-  const [latest] = fieldOf(metadata, 'digests') ?? []
-  const pin = {
-    owner,
-    root,
-    upload: fieldOf(metadata, 'upload') ?? '',
-    name: fieldOf(metadata, 'title'),
-    replicas,
-    blocks: fieldOf(metadata, 'blocks') ?? 0,
-    bytes: fieldOf(metadata, 'bytes') ?? 0,
-    createdMs: fieldOf(metadata, 'createdMs') ?? 0,
-    lifetimeMs
-  }
+  const meaning = decodePin({ name, metadata })
+  if (root === undefined || !meaning?.isWellFormed || !isCalledBy(name, `${root.toV1()}`)) return undefined
+  const { upload = '', title, blocks = 0, bytes = 0, createdMs = 0, digests: [latest] = [] } = meaning
+  const pin = { owner, root, upload, name: title, replicas, blocks, bytes, createdMs, lifetimeMs }
   return latest === undefined ? pin : { ...pin, digests: parseCid(latest) }
 }
 
@@ -68,7 +63,7 @@ export function metadataOf(pin: Pin, digests: readonly string[] | undefined): Re
 
 /** The pin's digest records, newest first. */
 export function digestsOf({ digests }: Pin, before: RefRecordView | undefined): string[] | undefined {
-  const known = (fieldOf(before?.metadata, 'digests') ?? []).filter((cid) => cid !== `${digests}`)
+  const known = (facetsOf(before?.metadata).digests ?? []).filter((cid) => cid !== `${digests}`)
   const all = [...(digests === undefined ? [] : [`${digests}`]), ...known].slice(0, DIGESTS_MAX)
   while (encodeField('digests', all).length > VALUE_BYTES_MAX) all.pop()
   return all.length === 0 ? undefined : all

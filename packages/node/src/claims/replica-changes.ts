@@ -10,9 +10,9 @@ import {
   claimsToAdjust,
   claimsToRaise,
   createLru,
+  facetsOf,
   fromRefName,
   type HeldClaim,
-  isDamaged,
   needsSecondUpdate,
   type RefRecord
 } from '@cairn/core'
@@ -149,7 +149,8 @@ async function adjust({ shell }: Context, first: RefRecord): Promise<boolean> {
     const holding = claimsToAdjust(nameClaimer(shell), record, await claimsOnRoots(shell, record))
     if (holding === undefined || (await shell.claimAgain(holding)) === 0) return true
     const latest = await latestOf(shell, record.id)
-    if (latest?.hash === record.hash || isDamaged(record)) return otherNodes(shell).offline.length === 0
+    if (latest?.hash === record.hash || facetsOf(record.metadata).isDamaged)
+      return otherNodes(shell).offline.length === 0
     record = latest
   }
   return false

@@ -11,9 +11,9 @@ import {
   claimantOf,
   collectTrees,
   createMemoryIndex,
-  isClaimGroupName,
-  isDamaged,
+  facetsOf,
   type ReferenceIndex,
+  recordType,
   type TreeClaims
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -54,7 +54,7 @@ export function createTombstoneWriter(
     async end(claims, onProgress) {
       const { kind, id, roots, unfinished = [], except, next } = claims
       const record = kind === 'ref' ? bestRef(shell.core.refs, id) : undefined
-      if (record !== undefined && isClaimGroupName(record.name))
+      if (record !== undefined && recordType(record) === 'claim-group')
         await checkGroupRelease(shell, record, except)
       const collect = async (index: ReferenceIndex): Promise<void> => {
         const best = except.length === 0 ? undefined : bestRef(shell.core.refs, id)
@@ -64,7 +64,7 @@ export function createTombstoneWriter(
           abandoned: claims.blocks,
           retained: rootLinks(except),
           next: next && rootLinks([next])[0],
-          isDamaged: best !== undefined && isDamaged(best)
+          isDamaged: best !== undefined && facetsOf(best.metadata).isDamaged
         }
         const blocks = claimedBlocks(shell, claims)
         const onImpossibleCount = () => onMiscount(id)

@@ -1,6 +1,6 @@
 /** The result of a check, accumulated finding by finding in bounded memory. */
 import { cidOfKey, type FsckName, type FsckProblem, type FsckReport } from '@cairn/blocks'
-import { type BlockKey, counted, fieldOf, fromRefName, type RefRecord } from '@cairn/core'
+import { type BlockKey, counted, decodePin, fromRefName, type RefRecord } from '@cairn/core'
 import type { WalkedName } from './ledger-walk.ts'
 
 /** Limits on the rows of a report, the example blocks per row, and the distinct failures of repairs. */
@@ -16,8 +16,8 @@ export interface Tally {
 }
 
 /** A pin's label, or else the name. */
-function titleOf({ name, metadata }: RefRecord): string {
-  return fieldOf(metadata, 'title') ?? fromRefName(name)
+function titleOf(record: RefRecord): string {
+  return decodePin(record)?.title ?? fromRefName(record.name)
 }
 
 /** Why the retained blocks are not all known, so that no claim may be called leaked. */

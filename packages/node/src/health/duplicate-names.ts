@@ -3,7 +3,7 @@
  * had one phrase. Each machine then uses its own, and misses the other's updates. This is reported as a fork,
  * because programs that read the status know only its three kinds of problems.
  */
-import { hasField, hasOutlived, internalRefKind, type RefRecord, refNameArgument } from '@cairn/core'
+import { hasOutlived, type RefRecord, recordType, refNameArgument } from '@cairn/core'
 import type { NameProblem } from '../api/node.ts'
 import { ownKeys } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -29,8 +29,8 @@ export function duplicateNames(shell: DuplicateNamesDeps): NameProblem[] {
 }
 
 /** Each machine may have a pin or an internal ref of the same name. */
-function isUsersName({ name, root, metadata }: RefRecord): boolean {
-  return root !== undefined && !hasField(metadata, 'pin') && internalRefKind(name) === undefined
+function isUsersName(record: RefRecord): boolean {
+  return record.root !== undefined && recordType(record) === 'name'
 }
 
 function describe({ nameOf }: DuplicateNamesDeps, records: readonly RefRecord[]): NameProblem {

@@ -4,10 +4,9 @@ import {
   bool,
   counted,
   type Decoded,
-  fieldOf,
-  hasField,
-  isClaimGroupName,
-  isTrashName,
+  decodePin,
+  facetsOf,
+  internalRefKind,
   type PeerId,
   peerIdCodec,
   type Reach,
@@ -42,9 +41,9 @@ export function lostNameOf(
   { owner, name, root, metadata, electorate }: RefRecordView,
   reach: Reach
 ): LostName {
-  const stored = fieldOf(metadata, 'title')
-  const label = stored?.startsWith(HIDDEN_PREFIX) ? undefined : stored
-  const title = hasField(metadata, 'pin') ? label || `the pin ${root}` : titleOf(name)
+  const pin = decodePin({ name, metadata })
+  const label = pin?.title?.startsWith(HIDDEN_PREFIX) ? undefined : pin?.title
+  const title = pin === undefined ? titleOf(name) : label || `the pin ${root}`
   const isEarlier = reach !== 'current'
   return {
     owner,
@@ -52,7 +51,7 @@ export function lostNameOf(
     title: `${isEarlier ? 'an earlier state of ' : ''}${title}`.slice(0, TITLE_CHARS_MAX),
     root: `${root}`,
     voters: electorate.length,
-    isFlagged: fieldOf(metadata, 'damage') === 'unaccepted',
+    isFlagged: facetsOf(metadata).damage === 'unaccepted',
     isEarlier
   }
 }
@@ -73,7 +72,7 @@ export function problemOf(lost: LostName, isPrivate: boolean): NameProblem {
 }
 
 function remedyOf({ name, isEarlier }: LostName, recover: string): string {
-  if (isTrashName(name)) return 'Remove it with cairn trash purge NAME'
+  if (internalRefKind(name) === 'trash') return 'Remove it with cairn trash purge NAME'
   if (!isEarlier)
     return `Store the lost data again or delete it, and then run cairn ${recover} --yes --discard-lost-ranges`
   const typed = name.startsWith(HIDDEN_PREFIX) ? 'NAME' : refNameArgument(name)
@@ -95,7 +94,7 @@ export function lostText(lost: readonly LostName[], owners: readonly PeerId[]): 
 }
 
 function lossRemedy(lost: readonly LostName[], owners: readonly PeerId[]): string {
-  if (lost.every(({ name }) => isClaimGroupName(name)))
+  if (lost.every(({ name }) => internalRefKind(name) === 'claim-group'))
     return 'wait until the lock ends, or ask a friend to run on their machine: cairn backup unlock MACHINE'
   return lost.some(({ owner }) => owners.includes(owner))
     ? 'run cairn recover --yes, and then store the data again or remove it'

@@ -12,10 +12,9 @@
 import {
   bool,
   type Decoded,
-  fieldOf,
+  facetsOf,
   hex,
   isAsleep,
-  isClaimGroupName,
   isOnline,
   isStoredBy,
   LOSS_TOKEN_BYTES,
@@ -26,6 +25,7 @@ import {
   type Metadata,
   optional,
   type PeerId,
+  recordType,
   recordVisit,
   struct,
   VERIFIED_TOKENS_MAX,
@@ -123,8 +123,8 @@ function localReport(shell: LossTokenDeps, siblings: readonly PeerId[] = []): Lo
 }
 
 /** Whether a recovery's finding calls for a report. For a claim group, its states are reported. */
-export function isReportedDamage({ name, metadata }: { name: string; metadata: Metadata }): boolean {
-  return fieldOf(metadata, 'damage') === 'unaccepted' && !isClaimGroupName(name)
+export function isReportedDamage(record: { name: string; metadata: Metadata }): boolean {
+  return facetsOf(record.metadata).damage === 'unaccepted' && recordType(record) !== 'claim-group'
 }
 
 /** The owners of the names whose losses a recovery on this node can record. */

@@ -17,11 +17,9 @@ import {
   fromRefName,
   hasOutlived,
   internalRefKind,
-  isClaimGroupName,
   isConfirmedProblem,
   isRecentOutage,
   isStoredBy,
-  isTrashName,
   KEYS_BUCKET,
   list,
   members,
@@ -229,8 +227,8 @@ export function titleOf(name: string): string {
   if (name === KEYS_BUCKET) return 'the S3 keys'
   if (name === DIRECTORY_NAME) return 'the directory of names'
   if (internalRefKind(name) === 'invite') return 'a single-use invite'
-  if (isTrashName(name)) return 'a trash entry'
-  if (isClaimGroupName(name)) return 'the states of a backup'
+  if (internalRefKind(name) === 'trash') return 'a trash entry'
+  if (internalRefKind(name) === 'claim-group') return 'the states of a backup'
   return name === COPIES_NAME ? 'the replication factor setting' : fromRefName(name)
 }
 
@@ -244,7 +242,8 @@ function remedy({ name, problem }: RefProblem, isPrivate: boolean): string {
 /** `no quorum for photos, the S3 keys; unresolved fork in backups` */
 export function summaryOf(problems: readonly NameProblem[]): string {
   const part = (kind: NameProblem['problem'], lead: string): string[] => {
-    const isInternal = ({ name }: NameProblem) => name === DIRECTORY_NAME || isClaimGroupName(name)
+    const isInternal = ({ name }: NameProblem) =>
+      name === DIRECTORY_NAME || internalRefKind(name) === 'claim-group'
     const usersFirst = problems.toSorted((a, b) => Number(isInternal(a)) - Number(isInternal(b)))
     const titles = usersFirst.flatMap(({ problem, title }) => (problem === kind ? [title] : []))
     const more = titles.length > SUMMARY_NAMES_MAX ? ` and ${titles.length - SUMMARY_NAMES_MAX} more` : ''

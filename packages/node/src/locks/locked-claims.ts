@@ -3,7 +3,7 @@
  * itself (`names/claim-groups.ts`). This file adds the entries that a thief or an earlier Cairn version has
  * dropped, and has them dropped when their locks end.
  */
-import { CairnError, isClaimGroupName, isPeerOnline } from '@cairn/core'
+import { CairnError, internalRefKind, isPeerOnline } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import { LOCKED_ENTRY } from '../claims/claim-group-index.ts'
@@ -51,7 +51,7 @@ function withoutPins(locks: readonly OwnLock[], refs: readonly RefRecordView[]):
 }
 
 const groupsAmong = (refs: readonly RefRecordView[]): RefRecordView[] =>
-  refs.filter(({ name, root }) => root !== undefined && isClaimGroupName(name))
+  refs.filter(({ name, root }) => root !== undefined && internalRefKind(name) === 'claim-group')
 
 /** A sibling that is offline may be lost, and would then never free the space. */
 function isMaintainedHere({ id, core }: LockedClaimsDeps, { owner }: RefRecordView): boolean {

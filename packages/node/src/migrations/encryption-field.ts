@@ -2,7 +2,7 @@
  * The field for a default encryption that Cairn 0.6.0 has set. Only the record of a bucket outlasts its
  * expiry, so one with a lifetime must get the field before then, even if nobody writes to it.
  */
-import { fieldOf, hasField, type RefRecord, withLeadingFields } from '@cairn/core'
+import { facetsOf, type RefRecord, withLeadingFields } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
 import { type BucketGuardDeps, withDerivedFields } from '../names/bucket-guard.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -13,8 +13,9 @@ export async function recordDefaultEncryption(
   latest: (bucket: string) => Promise<Pick<RefRecordView, 'name' | 'sequence' | 'metadata'>>,
   record: RefRecord
 ): Promise<void> {
-  if (record.lifetimeMs === 0 || hasField(record.metadata, 'defaultEncryption')) return
-  const defaultEncryption = fieldOf((await withDerivedFields(shell, record)).metadata, 'defaultEncryption')
+  if (record.lifetimeMs === 0 || facetsOf(record.metadata).bucket?.defaultEncryption !== undefined) return
+  const derived = await withDerivedFields(shell, record)
+  const defaultEncryption = facetsOf(derived.metadata).bucket?.defaultEncryption
   if (defaultEncryption === undefined) return
   const { name, sequence, metadata } = await latest(record.name)
   // A later record gets its own turn.

@@ -25,13 +25,14 @@ import {
   CairnError,
   checkRestrictedUpdate,
   equalBytes,
-  fieldOf,
+  facetsOf,
   fromRefName,
   guardRefUpdate,
-  hasField,
+  hasBucketHistory,
   isUnreadable,
   type RefBody,
   type RefWant,
+  recordType,
   withBucketFields
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -59,14 +60,10 @@ export async function guardDraft(
   const isServed = next.owner === shell.claimer.id || !shell.claimer.shared
   const isReleased = !isServed && next.root === undefined && (await hasNoLockedVersion(shell, before))
   const body = guardRefUpdate(before, next, isReleased)
-  if (!isServed || want.root === 'same' || want.root === undefined || hasField(body.metadata, 'pin'))
-    return body
+  if (!isServed || want.root === 'same' || want.root === undefined || recordType(body) === 'pin') return body
   await checkBindingSettings(shell, { before, next: body }, added)
   return await withDerivedFields(shell, body, { added, lifetimeMs: want.lifetimeMs })
 }
-
-/** A name whose record has none of these fields was never written by key, and so has no settings. */
-const BUCKET_FIELDS = ['createdMs', 'dedup', 'settingsMs'] as const
 
 /**
  * A bucket's settings are in its tree, so another root would drop its Deny or its default encryption.
@@ -78,8 +75,9 @@ async function checkBindingSettings(
   added: RefUpdateOptions['added']
 ): Promise<void> {
   if (before?.root === undefined || next.root === undefined || equalBytes(before.root, next.root)) return
-  if (!hasField(before.metadata, ...BUCKET_FIELDS)) return
-  const mayHavePolicy = hasField(before.metadata, 'settingsMs')
+  const facets = facetsOf(before.metadata)
+  const mayHavePolicy = facets.bucket?.settingsMs !== undefined
+  if (!mayHavePolicy && !hasBucketHistory(facets)) return
   const current = await openBucket(shell, before)
     .then(async (bucket) => {
       if (bucket === undefined && mayHavePolicy) await refuseIfBucket(shell, before)
@@ -135,7 +133,7 @@ export async function withDerivedFields(
  * @throws CairnError OBJECT_LOCKED for the first version that is still locked; CLOCK_UNCONFIRMED
  */
 async function hasNoLockedVersion(shell: BucketGuardDeps, record: RefBody | undefined): Promise<boolean> {
-  const isLocked = fieldOf(record?.metadata, 'rules') === 'lock'
+  const isLocked = facetsOf(record?.metadata).bucket?.rules === 'lock'
   const bucket = record && isLocked ? await openBucket(shell, record) : undefined
   if (bucket === undefined) return false
   const time = await createPeerClocks(shell).agreedTime()

@@ -3,10 +3,9 @@ import { retryConflicts } from '@cairn/blocks'
 import {
   CairnError,
   encodeFields,
-  fieldOf,
+  facetsOf,
   groupEntryStatus,
   groupOfPin,
-  hasField,
   type PeerId,
   resolvingForks
 } from '@cairn/core'
@@ -117,9 +116,10 @@ async function update(
   const index = encodeIndex(entries)
   if (joiners.length === 0 && `${index?.root}` === `${ref?.root}` && forks.length === 0) return {}
   const hasDamagedJoiner = joiners.some(({ isDamaged }) => isDamaged)
+  const { damage, resolvedForks } = facetsOf(ref?.metadata)
   const inherited = encodeFields({
-    damage: (ref?.root && fieldOf(ref.metadata, 'damage')) ?? (hasDamagedJoiner ? 'unaccepted' : undefined),
-    resolvedForks: fieldOf(ref?.metadata, 'resolvedForks')
+    damage: (ref?.root && damage) ?? (hasDamagedJoiner ? 'unaccepted' : undefined),
+    resolvedForks
   })
   const request = {
     root: index?.root,
@@ -216,7 +216,7 @@ function withLockedEntries(
 
 function joinerOf(member: RefRecordView, { afterLoss = false }: Reconciliation): Joiner {
   const { name, sequence, replicas, metadata } = member
-  const isDamaged = afterLoss || hasField(metadata, 'damage')
+  const isDamaged = afterLoss || facetsOf(metadata).isDamaged
   return { pin: name, after: sequence - 1, trees: rootsOfView(member), replicas, isDamaged }
 }
 

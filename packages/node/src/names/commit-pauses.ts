@@ -8,7 +8,7 @@ import {
   bool,
   type Decoded,
   distancesOf,
-  hasField,
+  facetsOf,
   type RefWant,
   refId,
   struct,
@@ -59,7 +59,7 @@ export function pauseFor(state: RefsState, { owner, name }: RefWant): NetworkPau
   return {
     async renew() {
       const known = bestRef(shell.core.refs, refId({ owner, name }, shell.crypto.sha256))
-      if (owner !== shell.claimer.id || !hasField(known?.metadata, 'dedup')) return
+      if (owner !== shell.claimer.id || facetsOf(known?.metadata).bucket?.dedup === undefined) return
       id ??= systemRuntime.newId()
       await within(DRAIN_MS_MAX + 2 * distancesOf(shell.core).slackMs(), send({ name, id, isOver: false }))
     },

@@ -10,10 +10,10 @@ import {
   forkPinTerms,
   forkStatesToRetain,
   fromRefName,
-  hasField,
   internalRefKind,
   knownEntry,
   type RefRecord,
+  recordType,
   resolvesOtherForks
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
@@ -39,7 +39,7 @@ export async function retainForks(state: RefsState, next: RefRecord): Promise<vo
   const { shell } = state
   let entry = knownEntry(shell.core.refs, next.id)
   const best = entry?.best?.record
-  if (best === undefined || internalRefKind(next.name) !== undefined || hasField(best.metadata, 'pin')) return
+  if (best === undefined || internalRefKind(next.name) !== undefined || recordType(best) === 'pin') return
   const localForks = () => entry?.forks.map(({ record }) => record) ?? []
   if (resolvesOtherForks(best, next, localForks())) {
     entry = (await ask<'ref-read-finished'>(state, { type: 'ref-read', id: next.id, latest: true })).entry

@@ -8,8 +8,8 @@ import { randomBytes } from 'node:crypto'
 import type { InviteLimits } from '@cairn/client'
 import {
   CairnError,
+  decodeRecord,
   encodeFields,
-  fieldOf,
   INVITE_NAME_PREFIX,
   LIFETIME_MAX_MS,
   type PeerId
@@ -85,6 +85,7 @@ export async function redeemInvite(
   } catch (error) {
     const used = await refs.get({ owner: key.id, name }, { latest: true })
     if (used === undefined) throw error
-    return fieldOf(used.metadata, 'invitedNode') === peer
+    const meaning = decodeRecord(used)
+    return meaning.type === 'invite' && meaning.invitedNode === peer
   }
 }

@@ -10,10 +10,9 @@ import { cidOf } from '@cairn/blocks'
 import {
   bestRef,
   CairnError,
+  decodePin,
   encodeFields,
-  fieldOf,
   friendsView,
-  hasField,
   needsFriendsConfiguration,
   refId,
   toUtf8
@@ -38,8 +37,9 @@ const FOLDER = 'siblings'
  * An entry is flagged as a pin but not named by a CID, so clients of every version list it neither as a name
  * nor as a pin.
  */
-export function isEscrow({ metadata }: Pick<RefRecordView, 'metadata'>): boolean {
-  return fieldOf(metadata, 'pin') === true && hasField(metadata, 'escrowedKey')
+export function isEscrow(ref: RefRecordView): boolean {
+  const pin = decodePin(ref)
+  return pin?.isWellFormed === true && pin.escrowedKey !== undefined
 }
 
 export interface Escrow {
@@ -57,10 +57,9 @@ export function escrowOf({ home, network, core, crypto, refs, log }: EscrowDeps,
   const owner = identityFromSeed(derive(OWNER_USE))
   const sealer = sealerOf({ id: network.id, secret: derive(SEALING_USE).toString('base64url') }, owner)
   const open = ({ name, metadata }: RefRecordView): Identity[] => {
+    const encrypted = Buffer.from(decodePin({ name, metadata })?.escrowedKey ?? '', 'base64url')
     try {
-      return [
-        identityFromSeed(sealer.unseal(Buffer.from(fieldOf(metadata, 'escrowedKey') ?? '', 'base64url')))
-      ]
+      return [identityFromSeed(sealer.unseal(encrypted))]
     } catch (error) {
       if (!CairnError.is(error, 'WRONG_SECRET')) throw error
       log('warn', `cannot read the stored key of node ${name}: a newer version may have written it`)

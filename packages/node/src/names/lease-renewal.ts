@@ -9,16 +9,15 @@ import type { LeaseRenewal, RenewedOwner } from '@cairn/blocks'
 import {
   CairnError,
   counted,
-  hasField,
   hasOutlived,
   isAsleep,
-  isClaimGroupName,
   isPeerOnline,
   KEYS_BUCKET,
   needsRenewal,
   needsVotersFromSibling,
   type PeerId,
   type RefRecord,
+  recordType,
   refId,
   type SiblingContext,
   siblingRoundMs
@@ -164,7 +163,7 @@ async function renewAll(state: State, { keys, offlineOnly }: Round, isByUser: bo
       if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
       try {
         await renewOne(state, context, record, !offlineOnly || keys.includes(owner))
-        if (!isClaimGroupName(ref.name)) renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
+        if (recordType(ref) !== 'claim-group') renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
       } catch (error) {
         if (!CairnError.is(error)) throw error
         shell.usable()
@@ -194,7 +193,7 @@ async function renewOne(
   if (!needsVotersFromSibling(context, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
   // A pin that was made at night may have had few voters, and needs no quorum.
-  if (by !== undefined && hasField(record.metadata, 'pin'))
+  if (by !== undefined && recordType(record) === 'pin')
     return await setPinRef({ refs: shell.refs, claimer: by }, record.name, { root: 'same' })
   await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause

@@ -1,6 +1,6 @@
 /** The view of names on the logs of buckets: a root has all objects only after a checkpoint. */
 import { runTask } from '@cairn/blocks'
-import { CairnError, distancesOf, fieldOf, type LogHeader, type RefRecord } from '@cairn/core'
+import { CairnError, distancesOf, facetsOf, type LogHeader, type RefRecord } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import { within } from '../base/within.ts'
 import type { RefFiles } from '../home/ref-files.ts'
@@ -57,7 +57,7 @@ export async function listFolded<Listing>(
   if (open.length === 0) return listing
   const { seemsFolded } = await state.shell.refs.logs.attached
   const unsure = open
-    .filter(({ metadata }) => !seemsFolded(fieldOf(metadata, 'log') as LogHeader))
+    .filter(({ metadata }) => !seemsFolded(facetsOf(metadata).bucket?.log as LogHeader))
     .slice(0, LISTED_LOGS_MAX)
   const hasChanged = async (one: LoggedRef) => ((await tryReadFolded(state, one)) ?? one).hash !== one.hash
   return (await Promise.all(unsure.map(hasChanged))).includes(true) ? await list() : listing
@@ -75,7 +75,7 @@ async function tryReadFolded(state: RefsState, ref: LoggedRef): Promise<RefView 
   const { shell } = state
   const { online, voters } = votersOnline(shell, ref)
   const { seemsFolded } = await shell.refs.logs.attached
-  if (2 * online <= voters || seemsFolded(fieldOf(ref.metadata, 'log') as LogHeader)) return undefined
+  if (2 * online <= voters || seemsFolded(facetsOf(ref.metadata).bucket?.log as LogHeader)) return undefined
   const reading = readFolded(state, ref).catch((error: unknown) => {
     if (CairnError.is(error)) return undefined // a read with `latest` reports it
     throw error

@@ -6,13 +6,12 @@
 import {
   claimsAfterFork,
   claimsAnew,
+  decodePin,
   encodeFields,
-  fieldOf,
+  facetsOf,
   groupOfPin,
-  hasField,
   haveSameFields,
   isRemovedByFork,
-  isRestated,
   isUnseenPut,
   mergePuts,
   omitUndefined,
@@ -40,10 +39,10 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   const [ours, theirs] = [pinOf(current), pinOf(fork)]
   if (theirs === undefined) return
   const { root, name } = theirs
-  if (name !== fieldOf(current.metadata, 'title')) return await addSeparately(shell, theirs, fork)
+  if (name !== decodePin(current)?.title) return await addSeparately(shell, theirs, fork)
   if (ours === undefined) {
     // Without a list of puts, a pin of another age may be older or newer, and is retained for a while.
-    if (!hasField(fork.metadata, 'puts') && !haveSameFields(current.metadata, fork.metadata, 'createdMs'))
+    if (decodePin(fork)?.puts === undefined && !haveSameFields(current.metadata, fork.metadata, 'createdMs'))
       await pinDiscardedFork(shell, { ...fork, root: root.bytes })
     else if (isUnseenPut(fork, [current, ...current.forks])) await addSeparately(shell, theirs, fork)
     return
@@ -51,7 +50,8 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   const replicas = Math.max(ours.replicas, theirs.replicas)
   const lifetimeMs = longerLifetime(ours.lifetimeMs, theirs.lifetimeMs)
   // The other side may have replaced the claims that a repeated record still lists.
-  const hasStaleClaims = isRestated(current) && !haveSameFields(fork.metadata, current.metadata, 'uploads')
+  const hasStaleClaims =
+    decodePin(current)?.isRestated === true && !haveSameFields(fork.metadata, current.metadata, 'uploads')
   if (replicas !== ours.replicas || lifetimeMs !== ours.lifetimeMs || hasStaleClaims)
     await createPins(shell).pinStored(root, omitUndefined({ name, replicas, lifetimeMs, mustExist: true }))
 }
@@ -69,7 +69,7 @@ async function addSeparately(shell: ForkPinDeps, pin: Pin, fork: RefRecordView):
       await scan.add([pin.root])
       const damage = scan.count() === 0 ? {} : encodeFields({ damage: 'unaccepted' })
       const claims = name === fork.name ? claimsAfterFork(now, fork) : claimsAnew(now)
-      return { pin, digests: fieldOf(fork.metadata, 'digests'), claims: { ...claims, ...damage } }
+      return { pin, digests: facetsOf(fork.metadata).digests, claims: { ...claims, ...damage } }
     })
   })
 }

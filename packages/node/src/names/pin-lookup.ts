@@ -3,7 +3,7 @@
  * until it is removed. The first pin is named by the CID, the others by the CID and their label's hash. The
  * first records whether there are others, so one lookup is usually enough.
  */
-import { CairnError, fieldOf, groupOfPin, toHex, toUtf8 } from '@cairn/core'
+import { CairnError, decodePin, groupOfPin, toHex, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -67,14 +67,14 @@ export function pinLocations({
       const pin = first && pinOf(first)
       if (first === undefined || (pin !== undefined && pin.name === short(label))) return { name, now: first }
       const other = nameOf(root, label)
-      const hasMore = fieldOf(first.metadata, 'hasSiblings') === true
+      const hasMore = decodePin(first)?.hasSiblings === true
       const now = pin !== undefined || hasMore ? await getUnexpired(other) : undefined
       if (pin === undefined && now?.root === undefined) return { name, now: first }
       return { name: other, now, ...(hasMore ? {} : { first }) }
     },
     async of(root) {
       const first = await get(`${root.toV1()}`)
-      if (fieldOf(first?.metadata, 'hasSiblings') === true) return await all(root)
+      if (decodePin(first)?.hasSiblings === true) return await all(root)
       return first === undefined ? [] : located(first)
     },
     all

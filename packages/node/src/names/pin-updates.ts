@@ -4,11 +4,10 @@ import { randomBytes } from 'node:crypto'
 import {
   bestRef,
   CairnError,
+  decodePin,
   encodeFields,
-  fieldOf,
   groupOfPin,
   hasPastClaims,
-  isRestated,
   knownEntry,
   mergePuts,
   metadataByKey,
@@ -162,7 +161,7 @@ export async function leaveGroup({ shell, groups }: PinsState, group: string | u
 
 /** Whether a pin may have been removed since this record, as far as a quorum of its voters can tell. */
 export async function isPossiblyStale({ refs }: PinUpdatesDeps, pin: RefRecordView): Promise<boolean> {
-  if (isRestated(pin)) return true // its voters were appointed without a quorum
+  if (decodePin(pin)?.isRestated) return true // its voters were appointed without a quorum
   try {
     const { owner, name, hash } = pin
     return (await refs.get({ owner, name }, { latest: true }))?.hash !== hash
@@ -189,7 +188,7 @@ export function requestOf(next: Next, now: RefRecordView | undefined): RefReques
   const { pin, digests, claims, isPut = false } = next
   const sequence = now?.sequence ?? 0
   const { root, replicas, lifetimeMs } = pin
-  const hasSiblings = fieldOf(now?.metadata, 'hasSiblings')
+  const hasSiblings = decodePin(now)?.hasSiblings
   const damage = now?.root === undefined ? {} : onlyFields(now.metadata, 'damage', 'acceptedLosses')
   const isNewPut = isPut || now?.root === undefined
   const added = isNewPut ? [{ sequence: sequence + 1, id: randomBytes(PUT_ID_BYTES).toString('hex') }] : []

@@ -11,9 +11,8 @@ import {
   changeByPut,
   claimsAnew,
   claimsWith,
-  fieldOf,
+  facetsOf,
   groupOfPin,
-  hasField,
   isUnreadable,
   type PeerId,
   refId,
@@ -83,7 +82,7 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
         const pin = pinOf(ref)
         return pin === undefined
           ? []
-          : { ...pin, ...(hasField(ref.metadata, 'damage') && { isDamaged: true }) }
+          : { ...pin, ...(facetsOf(ref.metadata).isDamaged && { isDamaged: true }) }
       })
     },
     async replicasOf(root) {
@@ -148,7 +147,7 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     const createdMs = before?.createdMs ?? pin.createdMs
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
     // The claims of lost blocks were lost with them.
-    const isDamaged = before !== undefined && hasField(now?.metadata, 'damage')
+    const isDamaged = before !== undefined && facetsOf(now?.metadata).isDamaged
     const mayBeStale = now?.root !== undefined && (await isPossiblyStale(shell, now))
     const change = isDamaged || isRecovered ? 'anew' : changeByPut(now, { replicas, digests, mayBeStale })
     // Unless it adopts the upload's claims, the pin relies on those that it made before.
@@ -202,11 +201,11 @@ async function pinStored(
     const pin = { ...before, replicas, lifetimeMs }
     const isPermanent = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
     // A damaged pin must claim the blocks that were stored again, which a member of a group cannot do.
-    const isDamagedMember = groupOfPin(now) !== undefined && hasField(now?.metadata, 'damage')
+    const isDamagedMember = groupOfPin(now) !== undefined && facetsOf(now?.metadata).isDamaged
     const hasClaims =
       now !== undefined && isPermanent && !isDamagedMember && !(await isPossiblyStale(state.shell, now))
     const claims = hasClaims ? sameClaims(now) : claimsAnew(now)
-    return { pin, digests: known && fieldOf(now?.metadata, 'digests'), claims, isPut: true }
+    return { pin, digests: known && facetsOf(now?.metadata).digests, claims, isPut: true }
   })
 }
 

@@ -59,7 +59,7 @@ export async function promote(
     const from = lineageOf(shell, mirror, known)
     const lineage = written(from)
     const { record: old } = complete
-    const named = { ...old, metadata: withoutPin(old.metadata) }
+    const named = { ...old, metadata: withoutPin(old) }
     const body = await withDerivedFields(
       shell,
       promotedBody({ ...next, self: shell.id, from: named, lineage })

@@ -10,7 +10,7 @@ import {
   DIRECTORY_NAME,
   type Draft,
   fromRefName,
-  isClaimGroupName,
+  internalRefKind,
   leavesLogIntact,
   mayCreateName,
   metadataEntries,
@@ -84,7 +84,8 @@ function isReserved(
   { claimGroup, restricted }: RefUpdateOptions
 ): boolean {
   const { root, replicas, lifetimeMs } = request
-  if (!isClaimGroupName(name) || claimGroup === true) return name === DIRECTORY_NAME && root !== 'same'
+  if (internalRefKind(name) !== 'claim-group' || claimGroup === true)
+    return name === DIRECTORY_NAME && root !== 'same'
   return root !== 'same' || replicas !== undefined || lifetimeMs !== undefined || restricted === true
 }
 

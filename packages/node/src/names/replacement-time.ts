@@ -7,15 +7,14 @@
 
 import {
   equalBytes,
-  fieldOf,
-  hasField,
-  internalRefKind,
+  facetsOf,
   METADATA_MAX,
   type Metadata,
   type MetadataByKey,
   metadataByKey,
   metadataEntries,
   type RefBody,
+  recordType,
   resolvesOtherForks,
   withFields
 } from '@cairn/core'
@@ -29,15 +28,13 @@ export function dateMs(ms = 0): number {
   return Number.isInteger(ms) && ms > 0 && ms <= DATE_MS_MAX ? ms : 0
 }
 
-export const putMsOf = (metadata: Metadata): number => dateMs(fieldOf(metadata, 'put')?.timeMs)
+export const putMsOf = (metadata: Metadata): number => dateMs(facetsOf(metadata).put?.timeMs)
 
 /** Ms since 1970, or 0 if it is unknown. */
 export function replacedMsOf(metadata: Metadata): number {
-  const putMs = putMsOf(metadata)
-  const replaced = fieldOf(metadata, 'replaced')
-  return (
-    (replaced?.putMs === putMs && dateMs(replaced.timeMs)) || putMs || dateMs(fieldOf(metadata, 'createdMs'))
-  )
+  const { put, replaced, createdMs } = facetsOf(metadata)
+  const putMs = dateMs(put?.timeMs)
+  return (replaced?.putMs === putMs && dateMs(replaced.timeMs)) || putMs || dateMs(createdMs)
 }
 
 /** The field never displaces another key. */
@@ -48,13 +45,13 @@ export function withReplacedField(metadata: MetadataByKey, timeMs: number): Meta
 
 /** The record to sign, for an update that is not a commit of a bucket. */
 export function withReplacementTime(before: RefBody | undefined, next: RefBody, nowMs: number): RefBody {
-  const { name, root } = next
-  if (root === undefined || hasField(next.metadata, 'pin') || internalRefKind(name) !== undefined) return next
+  const { root } = next
+  if (root === undefined || recordType(next) !== 'name') return next
   const metadata = metadataByKey(next.metadata)
   const beforeMs = before === undefined ? 0 : replacedMsOf(before.metadata)
   // A name that returns from the trash brings the metadata of an old put.
   const wasRemoved = before !== undefined && before.root === undefined
-  const isNewPut = fieldOf(metadata, 'put')?.root === `${CID.decode(root)}` && putMsOf(metadata) > beforeMs
+  const isNewPut = facetsOf(metadata).put?.root === `${CID.decode(root)}` && putMsOf(metadata) > beforeMs
   if (isNewPut && !wasRemoved && replacedMsOf(metadata) === putMsOf(metadata)) return next
   const timeMs = hasSameContent(before, { ...next, root }) ? beforeMs : nowMs
   if (timeMs === replacedMsOf(metadata)) return next

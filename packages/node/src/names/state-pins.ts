@@ -10,13 +10,13 @@ import {
   CairnError,
   claimGroupName,
   claimsInGroup,
-  fieldOf,
+  facetsOf,
   groupOfPin,
-  hasField,
   hasOnlyGroupClaims,
   haveSameFields,
+  internalRefKind,
   isAutomaticPin,
-  isClaimGroupName,
+  recordType,
   toRefName,
   withoutFields
 } from '@cairn/core'
@@ -107,7 +107,7 @@ async function join(
     const live = known && now
     const { replicas = known?.replicas ?? shell.network.replicas, lifetimeMs = known?.lifetimeMs ?? 0 } =
       request
-    if (lifetimeMs > 0 || (live === undefined ? mustExist : hasField(live.metadata, 'damage')))
+    if (lifetimeMs > 0 || (live === undefined ? mustExist : facetsOf(live.metadata).isDamaged))
       return undefined
     const group = claimGroupName(backup, replicas, shell.crypto.sha256)
     const claims = claimsInGroup(now, group)
@@ -121,7 +121,7 @@ async function join(
     const { blocks, bytes } = size
     const created = { root, upload: '', name: request.name, blocks, bytes, createdMs: Date.now() }
     const pin = { ...(known ?? created), owner: shell.claimer.id, replicas, lifetimeMs }
-    return { pin, digests: fieldOf(live?.metadata, 'digests'), claims, isJoining: true, isPut }
+    return { pin, digests: facetsOf(live?.metadata).digests, claims, isJoining: true, isPut }
   })
   return joined && { pin: joined, name: refName }
 }
@@ -175,7 +175,8 @@ export function createStateReview(
 async function removeUnusedGroups(sibling: PinsState): Promise<void> {
   const refs = storedRefsOf(sibling.shell, [sibling.shell.claimer.id])
   const used = new Set(refs.map(groupOfPin))
-  for (const { name } of refs) if (isClaimGroupName(name) && !used.has(name)) await leaveGroup(sibling, name)
+  for (const { name } of refs)
+    if (internalRefKind(name) === 'claim-group' && !used.has(name)) await leaveGroup(sibling, name)
 }
 
 async function review(state: PinsState): Promise<void> {
@@ -187,7 +188,9 @@ async function review(state: PinsState): Promise<void> {
       shell.usable()
       shell.log('warn', `${what}, and will be tried again: ${asCairnError(error).message}`)
     })
-  const groups = refs.flatMap((ref) => (isClaimGroupName(ref.name) ? ref.name : (groupOfPin(ref) ?? [])))
+  const groups = refs.flatMap((ref) =>
+    recordType(ref) === 'claim-group' ? ref.name : (groupOfPin(ref) ?? [])
+  )
   for (const group of new Set(groups))
     await attempt('the states of a backup were not checked', state.groups.reconcile(group))
   const convert = async ({ root, name }: Pin): Promise<void> => {

@@ -1,7 +1,7 @@
 /** Backup states that share their claims: what stays, what is freed, and conversion under interruptions. */
 // limit: 300 s
 import { cidOf, dagBlocks, keyOf } from '@cairn/blocks'
-import { CairnError, groupOfPin, hasOnlyGroupClaims, isClaimGroupName } from '@cairn/core'
+import { CairnError, groupOfPin, hasOnlyGroupClaims, internalRefKind } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -50,7 +50,7 @@ async function refsOf(node: CairnNode) {
   const refs = await shellOf(node).refs.list()
   return {
     pins: refs.filter(({ metadata }) => metadata.pin === '1'),
-    groups: refs.filter(({ name }) => isClaimGroupName(name))
+    groups: refs.filter(({ name }) => internalRefKind(name) === 'claim-group')
   }
 }
 
@@ -150,7 +150,9 @@ test(
     // As a backup saves a state without the quorum of its name, and then without that of its group.
     await node.client.putDir(filesOf(1), { name: labelOf(1) })
     const root = await store(node, 2)
-    await createPins(failing(node, isClaimGroupName)).pinStored(root, { name: labelOf(2) })
+    await createPins(failing(node, (name) => internalRefKind(name) === 'claim-group')).pinStored(root, {
+      name: labelOf(2)
+    })
     await node.client.refs.rm('b')
     const before = JSON.stringify(await node.pins())
     // Each review gets one step further with the first state that is left.
@@ -190,7 +192,7 @@ test(
     await backUp(node, 4)
     assert.ok((await refsOf(node)).pins.every((pin) => groupOfPin(pin) === name))
 
-    const pins = createPins(failing(node, (ref) => !isClaimGroupName(ref)))
+    const pins = createPins(failing(node, (ref) => internalRefKind(ref) !== 'claim-group'))
     assert.is(await codeOf(pins.pinStored(await store(node, 5), { name: labelOf(5) })), 'TOO_FEW_REPLICAS')
     await node.client.refs.rm('b')
     await review(shell)
@@ -209,7 +211,7 @@ test(
     const node = net.at(0)
     const sibling = shellOf(node)
     const root = await backUp(node, 1)
-    await createPins(failing(node, isClaimGroupName)).remove(root)
+    await createPins(failing(node, (name) => internalRefKind(name) === 'claim-group')).remove(root)
     await sibling.store.delete([keyOf((await refsOf(node)).groups[0]?.root as CID)])
 
     await review({ ...sibling, claimer: { ...sibling.claimer, id: sibling.id, shared: false } }, [sibling])

@@ -1,6 +1,6 @@
 /** A bucket named `b` whose log is open. */
 import { randomBytes } from 'node:crypto'
-import { fieldOf } from '@cairn/core'
+import { facetsOf } from '@cairn/core'
 import type { CairnNode } from '../../src/api/node.ts'
 import { eventually, type Nodes, openNodes, shellOf } from './nodes.ts'
 import { putObjects } from './objects.ts'
@@ -9,7 +9,8 @@ import { putObjects } from './objects.ts'
 export const NO_LOGS = { attach() {}, journal: { replayed: [], setLive() {}, hasSpace: () => false } }
 
 export const refOf = (node: CairnNode) => ({ owner: shellOf(node).claimer.id, name: 'b' })
-export const headerAt = (node: CairnNode) => fieldOf(shellOf(node).refs.local(refOf(node))?.metadata, 'log')
+export const headerAt = (node: CairnNode) =>
+  facetsOf(shellOf(node).refs.local(refOf(node))?.metadata).bucket?.log
 
 export async function withBucket(count: number): Promise<Nodes> {
   const net = await openNodes(count)

@@ -1,6 +1,6 @@
 /** The cluster-wide cost of an operation, including the work that it defers. */
 import { runTask } from '@cairn/blocks'
-import { fieldOf } from '@cairn/core'
+import { facetsOf } from '@cairn/core'
 import type { Counters } from '../../src/api/counters.ts'
 import type { CairnNode } from '../../src/api/node.ts'
 import type { Shell } from '../../src/shell/shell.ts'
@@ -92,7 +92,7 @@ const STEPS: Record<string, (shell: Shell, node: CairnNode, all: readonly Shell[
   async checkpoints({ id, core, refs }) {
     for (const { entry } of core.refs.table.stored.values()) {
       const { name = '', metadata = [] } = entry.best?.record ?? {}
-      const header = fieldOf(metadata, 'log')
+      const header = facetsOf(metadata).bucket?.log
       const log = header?.members[0] === id ? await refs.logs.attached : undefined
       if (header === undefined || log === undefined || log.seemsFolded(header)) continue
       await runTask(log.checkpoint(name))

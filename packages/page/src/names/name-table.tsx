@@ -1,6 +1,6 @@
 /** The table of the names and pins of one section. */
 import { type BucketUsage, createOpener, readNode } from '@cairn/blocks'
-import { fieldOf, hasField, lastEdit } from '@cairn/core'
+import { facetsOf, hasBucketHistory, lastEdit } from '@cairn/core'
 import { Archive, Database, Lock, Network } from 'lucide'
 import type { ComponentChildren } from 'preact'
 import { downloadOf } from '../browser/browser.tsx'
@@ -53,10 +53,7 @@ async function inspect({ root, ref, bytes }: NameEntry, signal: AbortSignal): Pr
     if (ref === undefined || ref.owner !== node.value?.network.owner) return undefined
     if (!isOwner.value || bytes !== undefined) return undefined
     // A renamed or restored name has no such field, and the root of an encrypted bucket may be unreadable.
-    const isBucket =
-      hasField(ref.metadata, 'dedup') ||
-      hasField(ref.metadata, 'createdMs') ||
-      (await typeOfRoot) === 'bucket'
+    const isBucket = hasBucketHistory(facetsOf(ref.metadata)) || (await typeOfRoot) === 'bucket'
     return isBucket ? await client.bucket(ref.name).usage({ signal }) : undefined
   }
   const secrets = encryptionKey.value === undefined ? [] : [encryptionKey.value]
@@ -78,7 +75,7 @@ function versionOf({ key, root, ref, putMs = 0 }: NameEntry): string {
 
 /** A renamed or restored folder has lost the time of its last edit, and shows that of its arrival. */
 const replacedMsOf = ({ ref }: NameEntry): number | undefined =>
-  fieldOf(ref?.metadata, 'replaced')?.timeMs || undefined
+  facetsOf(ref?.metadata).replaced?.timeMs || undefined
 
 export function NameTable({ section, remarkOf, ...table }: Props) {
   const entries = listed.value.filter((entry) => entry.section === section)

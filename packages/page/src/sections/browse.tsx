@@ -1,6 +1,6 @@
 /** The file browser for a name or pin of this network, with the actions that the user's token allows. */
 import { parseCid } from '@cairn/blocks'
-import { CairnError, hasField, isGuardedBucket } from '@cairn/core'
+import { CairnError, facetsOf, isGuardedBucket } from '@cairn/core'
 import { FolderPlus, FolderUp, History, Lock, Network, Trash2, Upload } from 'lucide'
 import { Browser, Failure } from '../browser/browser.tsx'
 import { useLoaded } from '../controls/action.tsx'
@@ -157,7 +157,8 @@ export function Browse({ at }: { at: Route }) {
 
 /** After an edit by key, the time of the name says nothing of its other entries. */
 function storedMsOf(entry: NameEntry | undefined): number | undefined {
-  return entry?.bytes === undefined && hasField(entry?.ref?.metadata, 'dedup') ? undefined : entry?.putMs
+  const hasEdits = facetsOf(entry?.ref?.metadata).bucket?.dedup !== undefined
+  return entry?.bytes === undefined && hasEdits ? undefined : entry?.putMs
 }
 
 function EncryptedBadge() {

@@ -2,7 +2,7 @@
 import { HIDDEN_PREFIX, type TrashEntry, trashEntryOf } from '@cairn/blocks'
 import type { Pin, Ref } from '@cairn/client'
 import { isLinkPin, leastCopies, putFacts, writerOf } from '@cairn/client/internal'
-import { backupReportOf, fieldOf, isTrashName, KEYS_BUCKET, lastEdit } from '@cairn/core'
+import { backupReportOf, facetsOf, KEYS_BUCKET, lastEdit, recordType } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
 import type { Route, Section } from '../text/route.ts'
@@ -119,7 +119,9 @@ async function listNames(): Promise<NameEntry[]> {
   // Only the client can read the names in a removal.
   trash.value = entries.some(({ action }) => action === 'remove') ? await from.trash.list() : entries
   const named = refs.flatMap((ref) =>
-    ref.root === undefined || ref.name === KEYS_BUCKET || isTrashName(ref.name) ? [] : [ofRef(ref, ref.root)]
+    ref.root === undefined || ref.name === KEYS_BUCKET || recordType(ref) === 'trash'
+      ? []
+      : [ofRef(ref, ref.root)]
   )
   for await (const pin of from.pins.list()) named.push(ofPin(pin))
   return named.sort((a, b) => (b.putMs ?? 0) - (a.putMs ?? 0) || a.name.localeCompare(b.name))
@@ -139,7 +141,7 @@ function ofRef(ref: Ref, root: Pin['root']): NameEntry {
     putMs:
       details?.putMs ??
       backupReportOf(ref)?.atMs ??
-      (lastEdit(ref).timeMs || fieldOf(ref.metadata, 'createdMs') || undefined)
+      (lastEdit(ref).timeMs || facetsOf(ref.metadata).createdMs || undefined)
   }
 }
 

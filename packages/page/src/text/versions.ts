@@ -1,5 +1,5 @@
 /** Sorts names and pins into files, buckets and backups, and hides earlier states and internal names. */
-import { backupReportOf, COPIES_NAME, counted, hasField } from '@cairn/core'
+import { backupReportOf, COPIES_NAME, counted, facetsOf } from '@cairn/core'
 import type { Section } from './route.ts'
 
 /** `photos` of `photos@7` and of `photos@2026-01-31T120000`; undefined for a title of anything else. */
@@ -28,8 +28,9 @@ const BACKUP_STATE = /^(.+)@\d{4}-\d\d-\d\dT\d{6}$/s
 /** @param backups the names that have states of a backup. The oldest backups have no report. */
 export function sectionOf({ name, ref }: Pick<Row, 'name' | 'ref'>, backups: ReadonlySet<string>): Section {
   if (ref === undefined) return BACKUP_STATE.test(name) ? 'Backups' : 'Files'
-  if (hasField(ref.metadata, 'backupReport') || backups.has(name)) return 'Backups'
-  return hasField(ref.metadata, 'createdMs') ? 'Buckets' : 'Files'
+  const { hasBackupReport, createdMs } = facetsOf(ref.metadata)
+  if (hasBackupReport || backups.has(name)) return 'Backups'
+  return createdMs === undefined ? 'Files' : 'Buckets'
 }
 
 /** A run that finds no change adds no state, but renews the time of the name's last put. */

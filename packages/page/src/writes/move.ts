@@ -1,7 +1,7 @@
 /** Renames and moves, alike for the top level and for the entries of a folder. None overwrites a file. */
 import type { BucketSettings, TrashEntry } from '@cairn/blocks'
 import { portableTerms } from '@cairn/client/internal'
-import { counted, hasField } from '@cairn/core'
+import { counted, facetsOf } from '@cairn/core'
 import { api, bucketPath } from '../state/api.ts'
 import { loadNames, type NameEntry, names, pinnedStates } from '../state/names.ts'
 import { connected, reader } from '../state/unlock.ts'
@@ -113,7 +113,7 @@ async function moveWithin(
 /** Policies, locks and keys of a bucket refer to its name. */
 async function readMovable(entry: NameEntry, user: User, action: string): Promise<LiveRef> {
   const ref = await readSeenName(entry, user, action)
-  if (!hasField(ref.metadata, 'dedup') || entry.ref?.hiddenAs !== undefined) return ref
+  if (facetsOf(ref.metadata).bucket?.dedup === undefined || entry.ref?.hiddenAs !== undefined) return ref
   const { settings } = await api<{ settings: BucketSettings }>('GET', `${bucketPath(ref.name)}/settings`)
   if (Object.keys(settings).length === 0) return ref
   throw new Error(

@@ -1,5 +1,5 @@
 /** Counts of bucket requests: round trips between sites, and traffic by the size of the network. */
-import { fieldOf, suspend, type Task } from '@cairn/core'
+import { facetsOf, suspend, type Task } from '@cairn/core'
 import { freshKeys, put } from '../cluster/cluster.ts'
 import { nodeOf } from '../engine/simulation.ts'
 import { hostAt } from './hosts.ts'
@@ -25,7 +25,7 @@ export function* putObject({ world, wait }: Stage, node: number, size: number, n
 
 /** The log in the node's record, and its leader. */
 export function logAt({ world }: Stage, node: number, name = NAME) {
-  const header = fieldOf(bestRecord(world.cluster, node, name)?.metadata, 'log')
+  const header = facetsOf(bestRecord(world.cluster, node, name)?.metadata).bucket?.log
   return header && { id: header.id, leader: nodeOf(header.members[0] as string) }
 }
 

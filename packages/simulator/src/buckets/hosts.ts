@@ -10,7 +10,7 @@ import {
   compareRefs,
   createBucketLeader,
   createClientWriter,
-  fieldOf,
+  facetsOf,
   type LogRequest,
   leaderView,
   NO_VERSION,
@@ -77,7 +77,7 @@ export function* untilLogsRest(world: BucketWorld, names: readonly string[]): Ta
     // A node that is no learner may have an old record.
     const headers = names.flatMap((name) => {
       const records = running.flatMap((node) => bestRecord(cluster, node, name) ?? [])
-      return fieldOf(records.sort(compareRefs).at(-1)?.metadata, 'log') ?? []
+      return facetsOf(records.sort(compareRefs).at(-1)?.metadata).bucket?.log ?? []
     })
     const nodes = running.filter((node) =>
       replicasOn(cluster, node).some(({ id }) => !headers.some((header) => header.id === id))

@@ -6,7 +6,7 @@
 import {
   claimSequence,
   collectionHorizon,
-  fieldOf,
+  facetsOf,
   type LoggedBucket,
   type PeerId,
   type RefRecord
@@ -58,7 +58,7 @@ export function createLogAudit(): LogAudit {
       if (size < copies) lostPayload = `a fold relies on ${copies} copies of a payload that has ${size}`
     },
     onRecord(record) {
-      const header = fieldOf(record.metadata, 'log')
+      const header = facetsOf(record.metadata).bucket?.log
       if (header !== undefined) records.push({ ...header, horizon: collectionHorizon(record) })
     },
     violation() {

@@ -1,5 +1,5 @@
 /** Directed scenarios of the bucket log. Each plays one seed, and returns the violated guarantee, if any. */
-import { type Core, fieldOf, pick, type RefResult, reconfigurationOf, suspend, type Task } from '@cairn/core'
+import { type Core, facetsOf, pick, type RefResult, reconfigurationOf, suspend, type Task } from '@cairn/core'
 import { SHARED, setRef } from '../cluster/refs.ts'
 import { cut, heal, partition } from '../engine/network.ts'
 import { feed, kill, peerOf, stall } from '../engine/simulation.ts'
@@ -159,7 +159,10 @@ export function supersededOpening(seed: number): Promise<string | undefined> {
       cluster.refs.onHold = onHold
       partition(cluster.network, [[rival]])
       for (const propose of proposals) propose()
-      yield* until(stage, () => fieldOf(bestRecord(cluster, leader, NAME)?.metadata, 'log') !== undefined)
+      yield* until(
+        stage,
+        () => facetsOf(bestRecord(cluster, leader, NAME)?.metadata).bucket?.log !== undefined
+      )
       // The leader waits for the last vote before it confirms, which leaves time for a read.
       yield* runAll([get(stage, leader), isolateLeader()])
     }

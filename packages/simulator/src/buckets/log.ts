@@ -9,7 +9,7 @@ import {
   type Core,
   collectionHorizon,
   createBucketLog,
-  fieldOf,
+  facetsOf,
   type LogCommitPorts,
   type LogStorage,
   lastIndex,
@@ -118,7 +118,7 @@ export function createLog(
       return decided
     },
     *fold({ root, metadata }, entries, inDoubt) {
-      const { quorum = 0 } = fieldOf(metadata, 'log') ?? {}
+      const { quorum = 0 } = facetsOf(metadata).bucket?.log ?? {}
       for (const [i, entry] of entries.entries())
         logAudit.onFold(entry.changes, i >= entries.length - inDoubt ? 1 : quorum)
       yield* sleep(process, options.foldMs)

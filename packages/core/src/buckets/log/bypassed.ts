@@ -1,5 +1,5 @@
 /** The entries of a log that a forced recovery has bypassed, so that no closing has folded them. */
-import { fieldOf } from '../../refs/rules/metadata.ts'
+import { facetsOf } from '../../refs/rules/meaning.ts'
 import type { RefRecord } from '../../refs/rules/record.ts'
 import type { LogEntry, StoredReplica } from './ports.ts'
 
@@ -12,7 +12,7 @@ export function bypassedEntries<Changes>(
   { best, forks }: { best: Pick<RefRecord, 'epoch'>; forks: readonly Pick<RefRecord, 'metadata'>[] }
 ): LogEntry<Changes>[] {
   const headers = forks
-    .flatMap(({ metadata }) => fieldOf(metadata, 'log') ?? [])
+    .flatMap(({ metadata }) => facetsOf(metadata).bucket?.log ?? [])
     .filter((header) => header.id === id)
   if (best.epoch === namedBy.epoch && headers.length === 0) return []
   return entries.slice(Math.max(0, ...headers.map((header) => header.folded - folded)))

@@ -6,7 +6,8 @@ import type { PeerId } from '../../base/block.ts'
 import { CairnError } from '../../base/errors.ts'
 import type { Task } from '../../base/task.ts'
 import type { LogHeader } from '../../refs/rules/fields.ts'
-import { fieldOf, withFields, withoutFields } from '../../refs/rules/metadata.ts'
+import { facetsOf } from '../../refs/rules/meaning.ts'
+import { withFields, withoutFields } from '../../refs/rules/metadata.ts'
 import { fromRefName, refNameArgument } from '../../refs/rules/name.ts'
 import { compareAndSwap } from '../compare-and-swap.ts'
 import type { BucketMetadata, BucketRecord, LiveBucket } from '../ports.ts'
@@ -34,7 +35,7 @@ export function* readClosed<Ref extends BucketRecord, Update, Changes>(
     isIdempotent: true,
     freesSpace: () => true, // the entries have been acknowledged, so a full cluster must take their index
     *attempt({ ref, full }) {
-      const header = ref?.root === undefined ? undefined : fieldOf(ref.metadata, 'log')
+      const header = ref?.root === undefined ? undefined : facetsOf(ref.metadata).bucket?.log
       if (ref === undefined || header === undefined || header.id !== (id ?? header.id)) return { ref }
       const log = yield* sealLog(ports, name, header, ref.epoch > header.epoch)
       if (log === undefined) return undefined

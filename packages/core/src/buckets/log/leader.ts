@@ -5,7 +5,8 @@
 import type { PeerId } from '../../base/block.ts'
 import type { Task } from '../../base/task.ts'
 import type { LogHeader } from '../../refs/rules/fields.ts'
-import { encodeField, fieldOf } from '../../refs/rules/metadata.ts'
+import { facetsOf } from '../../refs/rules/meaning.ts'
+import { encodeField } from '../../refs/rules/metadata.ts'
 import { METADATA_MAX, METADATA_VALUE_BYTES_MAX } from '../../refs/rules/record.ts'
 import { claimSequence } from '../../refs/rules/retention.ts'
 import { type DedupTable, readDedup } from '../dedup.ts'
@@ -108,7 +109,7 @@ export function createLeader<Ref extends BucketRecord, Changes>(
     active: new Map(header.members.map((peer) => [peer, 0])),
     lagging: new Set(),
     onHolders: [],
-    dedup: readDedup(fieldOf(record.metadata, 'dedup'), record),
+    dedup: readDedup(facetsOf(record.metadata).bucket?.dedup, record),
     recent: header.horizon < sequence ? [{ atMs: nowMs, sequence }] : [],
     changed: createCondition()
   }

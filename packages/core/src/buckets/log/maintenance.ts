@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { sleep, type Task } from '../../base/task.ts'
-import { fieldOf } from '../../refs/rules/metadata.ts'
+import { facetsOf } from '../../refs/rules/meaning.ts'
 import { compareRefs, majorityOf } from '../../refs/rules/record.ts'
 import { isSwapConflict } from '../compare-and-swap.ts'
 import type { BucketRecord } from '../ports.ts'
@@ -141,5 +141,5 @@ export function* endLog<Ref extends BucketRecord, Changes>(
   }
   if (compareRefs(ref, replica.namedBy) < 0 || headerOf(ref)?.id === id) return
   stopLeading(state, name, id)
-  yield* replicas.discard(replica, fieldOf(ref.metadata, 'dedup') === replica.entries.at(-1)?.dedup)
+  yield* replicas.discard(replica, facetsOf(ref.metadata).bucket?.dedup === replica.entries.at(-1)?.dedup)
 }

@@ -6,7 +6,7 @@ import type { PeerId } from '../../base/block.ts'
 import { createLru } from '../../base/lru.ts'
 import { startTask, suspend, type Task } from '../../base/task.ts'
 import type { LogHeader } from '../../refs/rules/fields.ts'
-import { fieldOf } from '../../refs/rules/metadata.ts'
+import { facetsOf } from '../../refs/rules/meaning.ts'
 import type { BucketRecord } from '../ports.ts'
 import { confirm } from './calls.ts'
 import { type LoggedBucket, type LogTail, lastIndex } from './ports.ts'
@@ -20,7 +20,7 @@ const REPLY_BYTES = 64 * 1024
 const CACHED_MAX = 16
 
 export const headerOf = (record: BucketRecord | undefined): LogHeader | undefined =>
-  record?.root === undefined ? undefined : fieldOf(record.metadata, 'log')
+  record?.root === undefined ? undefined : facetsOf(record.metadata).bucket?.log
 
 /** The function returns undefined for a name that has never existed. @throws TOO_FEW_REPLICAS */
 export function createLogReader<Ref extends BucketRecord, Changes>(

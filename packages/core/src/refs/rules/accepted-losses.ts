@@ -5,9 +5,9 @@
  * number. If one of the ten was deleted meanwhile, the filter still shows the new one 24 times in 25.
  */
 import type { BlockKey } from '../../base/block.ts'
-import { isDamageAccepted } from './claims.ts'
 import type { FieldChanges, LostBlocks } from './fields.ts'
-import { fieldOf, type Metadata } from './metadata.ts'
+import { facetsOf } from './meaning.ts'
+import type { Metadata } from './metadata.ts'
 
 export const NO_LOST_BLOCKS: LostBlocks = { count: 0, filter: 0n }
 
@@ -25,7 +25,7 @@ export function acceptanceFields(lost: LostBlocks): FieldChanges {
 
 /** Whether the user has accepted the loss of these blocks. An acceptance that names none covers any. */
 export function areLossesAccepted(record: { metadata: Metadata }, lost: LostBlocks): boolean {
-  if (!isDamageAccepted(record)) return false
-  const accepted = fieldOf(record.metadata, 'acceptedLosses')
+  const { damage, acceptedLosses: accepted } = facetsOf(record.metadata)
+  if (damage !== 'accepted') return false
   return accepted === undefined || (lost.count <= accepted.count && (lost.filter & ~accepted.filter) === 0n)
 }

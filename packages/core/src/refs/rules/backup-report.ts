@@ -4,7 +4,7 @@
  */
 
 import type { BackupReport } from './fields.ts'
-import { fieldOf } from './metadata.ts'
+import { facetsOf } from './meaning.ts'
 
 /** Prefix of the numbered metadata keys that hold a backup's settings. */
 export const BACKUP_SETTINGS = 'backup.'
@@ -16,7 +16,7 @@ interface Named {
 
 /** Undefined unless a backup set the current root. Other updates only copy the metadata. */
 export function backupReportOf({ root, metadata }: Named): BackupReport | undefined {
-  const field = fieldOf(metadata, 'backupReport')
+  const field = facetsOf(metadata).backupReport
   if (field?.root !== `${root}`) return undefined
   const { atMs, unread, hidden, allowShrink } = field
   return { atMs, unread, hidden, allowShrink }

@@ -6,11 +6,10 @@
 import { equalBytes } from '../../base/bytes.ts'
 import { CairnError } from '../../base/errors.ts'
 import type { FieldChanges } from './fields.ts'
+import { facetsOf } from './meaning.ts'
 import {
   encodeFields,
   fieldNamesIn,
-  fieldOf,
-  hasField,
   haveSameFields,
   includesFields,
   isFieldKey,
@@ -30,7 +29,10 @@ type ReplicatedFields = GuardedFields & Pick<RefBody, 'replicas'>
 const GUARD_FIELDS = ['rules', 'isCounted'] as const
 
 /** True if only nodes may build this bucket's tree: they cannot tell whether a client's obeys the rules. */
-export const isGuardedBucket = (metadata: Metadata): boolean => hasField(metadata, ...GUARD_FIELDS)
+export function isGuardedBucket(metadata: Metadata): boolean {
+  const { bucket } = facetsOf(metadata)
+  return GUARD_FIELDS.some((name) => bucket?.[name] !== undefined)
+}
 
 export function writtenByNodesOnly(name: string): CairnError {
   const message = `${fromRefName(name)} has versioning or a quota, so only a node can write to it`
@@ -102,7 +104,7 @@ export function skipsGuard(before: GuardedFields | undefined, next: GuardedField
   return !includesFields(next.metadata, { checked: next }) && !isHarmless(before, next)
 }
 
-const rulesOf = (record: GuardedFields | undefined) => record?.root && fieldOf(record.metadata, 'rules')
+const rulesOf = (record: GuardedFields | undefined) => record?.root && facetsOf(record.metadata).bucket?.rules
 
 /** An update may change voters, replicas and the user's metadata, and remove a bucket without object lock. */
 function isHarmless(before: GuardedFields | undefined, next: GuardedFields): boolean {

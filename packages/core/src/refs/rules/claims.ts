@@ -8,23 +8,13 @@ import type { BlockKey, PeerId } from '../../base/block.ts'
 import { equalBytes } from '../../base/bytes.ts'
 import { claimGroupOf } from './claim-groups.ts'
 import { collectionHorizon, isAboveHorizon } from './horizon.ts'
-import { fieldOf, hasField, type Metadata } from './metadata.ts'
+import { facetsOf, recordType } from './meaning.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from './pin-claims.ts'
-import { soleVoterOf } from './promotion.ts'
 import type { RefRecord } from './record.ts'
 import { claimSequence, hasReusableClaims, keptRoots, toClaim, toEnd } from './retention.ts'
-import { isClaimGroupName } from './system-names.ts'
 
 /** Logged roots of a name that are read at a time: some minutes of a busy bucket's commits. */
 export const LOGGED_ROOTS_MAX = 65_536
-
-export function isDamaged({ metadata }: { metadata: Metadata }): boolean {
-  return hasField(metadata, 'damage')
-}
-
-export function isDamageAccepted({ metadata }: { metadata: Metadata }): boolean {
-  return fieldOf(metadata, 'damage') === 'accepted'
-}
 
 /** The signer of names' claims on one node. */
 export interface NameClaimer {
@@ -88,7 +78,7 @@ export function digestRoots(
   { parseCid }: Pick<NameClaimer, 'parseCid'>,
   expired = false
 ): { retained: Uint8Array[]; released: Uint8Array[] } {
-  const all = (fieldOf(metadata, 'digests') ?? []).flatMap((text) => parseCid(text) ?? [])
+  const all = (facetsOf(metadata).digests ?? []).flatMap((text) => parseCid(text) ?? [])
   const count = root === undefined || expired ? 0 : keep + 1
   return { retained: all.slice(0, count), released: all.slice(count) }
 }
@@ -139,7 +129,7 @@ export function claimsToMake(
   const incomplete = [
     ...(mayBeLost && last ? retainedTrees(last, claimer) : incompleteTrees(claimer, record, last)),
     // The index of a claim group may be rebuilt from its pins, of which some have lost blocks.
-    ...(isClaimGroupName(record.name) && isDamaged(record) ? roots : [])
+    ...(recordType(record) === 'claim-group' && facetsOf(record.metadata).isDamaged ? roots : [])
   ]
   const needsClaims = (root: Uint8Array): boolean =>
     includesRoot(incomplete, root) || !includesRoot(includesRoot(latest, root) ? claimed : inherited, root)
@@ -160,7 +150,7 @@ export function claimsToMake(
     roots: roots.filter((root) => includesRoot(claimed, root) || needsClaims(root) || !isReliable(root)),
     except: claimed.filter(isReliable),
     logged: [...others, ...current],
-    alone: soleVoterOf(record) === claimer.self,
+    alone: facetsOf(record.metadata).soleVoter === claimer.self,
     incomplete
   }
 }
@@ -186,9 +176,10 @@ function incompleteTrees(claimer: NameClaimer, record: RefRecord, last: RefRecor
   const isRecovery = record.epoch > 0 && record.sequence === record.since
   if (isRecovery) return record.history.slice(0, 1).flatMap(({ root }) => root ?? [])
   // A renewal of leases has no predecessor, and the pin of a fork may begin with lost blocks.
-  const isNewPin = last?.root === undefined && hasField(record.metadata, 'pin')
+  const isNewPin = last?.root === undefined && recordType(record) === 'pin'
   const before = last === undefined || isNewPin ? record : last
-  return [before, record].some(isDamaged) ? retainedTrees(before, claimer) : []
+  const isDamaged = [before, record].some(({ metadata }) => facetsOf(metadata).isDamaged)
+  return isDamaged ? retainedTrees(before, claimer) : []
 }
 
 /**

@@ -5,15 +5,14 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { type RefEntry, recordsOf } from './entry.ts'
-import { hasField } from './metadata.ts'
-import { soleVoterOf } from './promotion.ts'
+import { decodeRecord, facetsOf, recordType } from './meaning.ts'
 import { majorityOf, type RefRecord } from './record.ts'
 
 type Group = readonly PeerId[]
 
 /** Whether the directory lists this ref. Pins and promoted mirrors are created without any quorum. */
-export function isListed(record: Pick<RefRecord, 'metadata'>): boolean {
-  return !hasField(record.metadata, 'pin') && soleVoterOf(record) === undefined
+export function isListed(record: Pick<RefRecord, 'name' | 'metadata'>): boolean {
+  return recordType(record) !== 'pin' && facetsOf(record.metadata).soleVoter === undefined
 }
 
 export function isListedEntry(entry: RefEntry): boolean {
@@ -21,8 +20,9 @@ export function isListedEntry(entry: RefEntry): boolean {
   return known !== undefined && isListed(known.record)
 }
 
-export function isOpening({ metadata }: RefRecord): boolean {
-  return hasField(metadata, 'isOpening')
+export function isOpening(record: RefRecord): boolean {
+  const meaning = decodeRecord(record)
+  return meaning.type === 'directory' && meaning.isOpening
 }
 
 export function isSameGroup(a: Group, b: Group): boolean {

@@ -5,8 +5,8 @@
 import type { PeerId } from '../../base/block.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
 import { isContested } from './finality.ts'
-import { hasField } from './metadata.ts'
-import { metadataAfter, soleVoterOf } from './promotion.ts'
+import { facetsOf, recordType } from './meaning.ts'
+import { metadataAfter } from './promotion.ts'
 import {
   compareRefs,
   HISTORY_MAX,
@@ -103,7 +103,7 @@ export function draftRef(entry: RefEntry, want: RefWant, context: DraftContext):
 function headsToResolve(entry: RefEntry): KnownRef[] {
   const heads = headsOf(entry)
   const latest = heads.at(-1)?.record
-  if (latest === undefined || !hasField(latest.metadata, 'pin')) return heads
+  if (latest === undefined || recordType(latest) !== 'pin') return heads
   return heads.filter(({ record }) => record.epoch === latest.epoch)
 }
 
@@ -156,7 +156,7 @@ function bodyOf(
     metadata: want.metadata,
     share: want.share === true || want.recover === true
   })
-  const soleVoter = soleVoterOf({ metadata })
+  const { soleVoter } = facetsOf(metadata)
   return {
     network: context.network,
     owner: want.owner,
@@ -199,7 +199,7 @@ function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): D
   const epoch = known.reduce((max, { record }) => Math.max(max, record.epoch), 0) + 1
   const sequence = before.sequence + 1
   // All records of a pin have one root, so its recoveries need not be told apart.
-  const id = hasField(before.metadata, 'pin') ? undefined : want.recoveryId
+  const id = recordType(before) === 'pin' ? undefined : want.recoveryId
   const metadata =
     id === undefined ? before.metadata : withRecovery(before.metadata, { epoch, since: sequence, id })
   const body = bodyOf(want, context, { before: { ...before, metadata }, predecessors: [before], sequence })

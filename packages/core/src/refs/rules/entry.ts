@@ -8,7 +8,7 @@ import { equalBytes, toHex, toUtf8 } from '../../base/bytes.ts'
 import { bytes, type Decoded, list, struct } from '../../base/codec.ts'
 import type { Crypto } from '../../base/crypto.ts'
 import { isOtherPin, isResolvedFork, isSupersededFork, precedesResolvedFork } from './forks.ts'
-import { hasField } from './metadata.ts'
+import { recordType } from './meaning.ts'
 import { hasDivergedPut } from './pin-puts.ts'
 import { type RefReceipt, readVote, refReceiptBytes } from './receipt.ts'
 import { compareRefs, isAcknowledged, REF_BYTES_MAX, type RefRecord, readRef } from './record.ts'
@@ -176,7 +176,7 @@ function isFork({ record, forked = false }: KnownRef, { record: best }: KnownRef
   if (isAbandonedState(record, best) || isOtherPin(record, best)) return true
   if (record.sequence >= (record.epoch === best.epoch ? best.sequence : best.since)) return true
   const sameSequence = best.history.filter(({ sequence }) => sequence === record.sequence)
-  if (sameSequence.length < 2 && hasField(best.metadata, 'pin') && hasDivergedPut(record, best)) return true
+  if (sameSequence.length < 2 && recordType(best) === 'pin' && hasDivergedPut(record, best)) return true
   const later = best.history.map(({ sequence }) => sequence).filter((one) => one > record.sequence)
   const isComplete = new Set(later).size === later.length
   if (sameSequence.some(({ root }) => root?.join() === record.root?.join())) return false

@@ -16,10 +16,9 @@ import {
   sleepingStoringMembers
 } from '../../placement/holders.ts'
 import type { LoggedRoot, NameClaimer } from './claims.ts'
-import { fieldOf, hasField } from './metadata.ts'
+import { decodeRecord } from './meaning.ts'
 import type { RefRecord } from './record.ts'
 import { claimSequence } from './retention.ts'
-import { internalRefKind } from './system-names.ts'
 
 /** Fallbacks per name: the two oldest, and the latest others. */
 export const FALLBACKS_MAX = 16
@@ -75,12 +74,10 @@ export function mayHaveFallbacks(
   { name, root, metadata }: RefRecord,
   { parseCid }: Pick<NameClaimer, 'parseCid'>
 ): boolean {
-  const kind = internalRefKind(name)
-  if (root === undefined || (kind !== undefined && kind !== 'trash')) return false
+  const { type, backupReport } = decodeRecord({ name, metadata })
+  if (root === undefined || (type !== 'name' && type !== 'trash')) return false
   // Any update copies the report of a backup, but only a backup sets the root that it names.
-  const reportedRoot = fieldOf(metadata, 'backupReport')?.root ?? ''
-  const isBackup = equalBytes(root, parseCid(reportedRoot) ?? new Uint8Array())
-  return !isBackup && !hasField(metadata, 'pin')
+  return !equalBytes(root, parseCid(backupReport?.root ?? '') ?? new Uint8Array())
 }
 
 export function availabilityOf(holders: Holders, replicas: number, storingNodes: number): Availability {

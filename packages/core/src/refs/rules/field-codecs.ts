@@ -4,10 +4,13 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import type {
+  BucketFields,
   BucketRules,
-  FieldName,
+  CommonFields,
   Fields,
+  InternalFields,
   LogHeader,
+  PinFields,
   PinPut,
   Rank,
   Recovery,
@@ -20,20 +23,24 @@ interface FieldCodec<T> {
   encode(value: T): string
 }
 
+export type Codecs<Group> = { readonly [N in keyof Group]: FieldCodec<Group[N]> }
+
 /** A fork's sequence is written in this base, so that more positions fit. */
 const POSITION_RADIX = 36
 const BUCKET_RULES: readonly BucketRules[] = ['quota', 'versioning', 'lock']
 
+/** Any value sets a flag, so that a malformed one lifts no guard. */
 function flag(key: string): FieldCodec<true> {
-  return { key, decode: (text) => text === '1' || undefined, encode: () => '1' }
+  return { key, decode: () => true, encode: () => '1' }
 }
 
 function plainText<T extends string>(key: string): FieldCodec<T> {
   return { key, decode: (text) => text as T, encode: (value) => value }
 }
 
+/** A malformed number is 0, which as a time means unknown. */
 function decimal(key: string): FieldCodec<number> {
-  return { key, decode: (text) => (Number.isFinite(Number(text)) ? Number(text) : undefined), encode: String }
+  return { key, decode: (text) => (Number.isFinite(Number(text)) ? Number(text) : 0), encode: String }
 }
 
 /** Items that are separated by spaces. A malformed one is left out. */
@@ -74,7 +81,7 @@ function rank(key: string, separator: ':' | '.'): FieldCodec<Rank> {
 
 const uploadId = (word: string): string | undefined => (/^[0-9a-f]{64}$/.test(word) ? word : undefined)
 
-export const FIELD_CODECS: { readonly [N in FieldName]: FieldCodec<Fields[N]> } = {
+export const COMMON_CODECS: Codecs<CommonFields> = {
   put: {
     key: 'put',
     decode(text) {
@@ -153,8 +160,10 @@ export const FIELD_CODECS: { readonly [N in FieldName]: FieldCodec<Fields[N]> } 
       fork.type === 'record' ? fork.hashPrefix : `${fork.branch}:${fork.sequence.toString(POSITION_RADIX)}`
   ),
   soleVoter: plainText('alone'),
-  inlineSequence: decimal('inline'),
+  inlineSequence: decimal('inline')
+}
 
+export const PIN_CODECS: Codecs<PinFields> = {
   pin: flag('pin'),
   title: plainText('title'),
   upload: plainText('upload'),
@@ -173,7 +182,10 @@ export const FIELD_CODECS: { readonly [N in FieldName]: FieldCodec<Fields[N]> } 
     ({ sequence, id }) => `${sequence}:${id}`
   ),
   restated: rank('restated', ':'),
+  escrowedKey: plainText('node-key')
+}
 
+export const BUCKET_CODECS: Codecs<BucketFields> = {
   createdBy: plainText('by'),
   isPlain: flag('bucket.plain'),
   bucketSinceMs: decimal('bucket.since'),
@@ -226,9 +238,17 @@ export const FIELD_CODECS: { readonly [N in FieldName]: FieldCodec<Fields[N]> } 
     }),
     ({ id, epoch, folded, horizon, quorum, members }) =>
       [id, epoch, folded, horizon, quorum, ...members].join(' ')
-  ),
+  )
+}
 
+export const INTERNAL_CODECS: Codecs<InternalFields> = {
   isOpening: flag('opening'),
-  invitedNode: plainText('node'),
-  escrowedKey: plainText('node-key')
+  invitedNode: plainText('node')
+}
+
+export const FIELD_CODECS: Codecs<Fields> = {
+  ...COMMON_CODECS,
+  ...PIN_CODECS,
+  ...BUCKET_CODECS,
+  ...INTERNAL_CODECS
 }

@@ -1,10 +1,7 @@
 /**
  * The protocol's fields in the metadata of a record: everything that a record can mean, beyond its root.
- * `field-codecs.ts` has their keys and encodings, and `metadata.ts` reads and writes them.
- *
- * A record can be several things at once. A backup becomes a bucket when an S3 client writes to it, and a pin
- * can be damaged. Its owner can also write any key, so no field hides another, and a malformed value decodes
- * to undefined.
+ * `field-codecs.ts` has their keys and encodings, `meaning.ts` decodes a record, and `metadata.ts` writes
+ * fields. Times are in ms since 1970. A file in brackets has the rules of its field.
  *
  * Other keys are the user's, or belong to one feature that has its own codec: a trash entry
  * (`blocks/src/trash/entry.ts`), a backup's settings (`backup.*`), and a ref's origin (`promoted.*`).
@@ -93,8 +90,8 @@ export interface HorizonWindow {
   readonly isUsed: boolean
 }
 
-/** Times are in ms since 1970. A file in brackets has the rules of its field. */
-export interface Fields {
+/** The fields that a record of any type can have. */
+export interface CommonFields {
   // Content
   put: PutField
   /** The last put of this visible name was encrypted. It outlasts an expiry and a rollback. */
@@ -123,8 +120,9 @@ export interface Fields {
   soleVoter: PeerId
   /** The record with this sequence was proposed together with its blocks (`migrations/inline-records.ts`). */
   inlineSequence: number
+}
 
-  // Pins
+export interface PinFields {
   /** The ref is a pin, which is named by its CID and never changes its root. */
   pin: true
   title: string
@@ -144,8 +142,12 @@ export interface Fields {
   puts: readonly PinPut[]
   /** A recovery that only repeats this record. Any real update drops the field (`stale-pins.ts`). */
   restated: Rank
+  /** In a key escrow (a pin that is not named by a CID): a node's encrypted seed, in base64url. */
+  escrowedKey: string
+}
 
-  // Buckets
+/** A record of any type can have these too, like the internal bucket of the S3 keys. */
+export interface BucketFields {
   createdBy: PeerId
   /** It was created unencrypted, which nothing else shows once all its blocks are lost. */
   isPlain: true
@@ -181,16 +183,16 @@ export interface Fields {
    * only a commit that folds them may change that root.
    */
   log: LogHeader
+}
 
-  // Internal refs
+export interface InternalFields {
   /** In the directory of names: names may still exist that the registrars do not know (`directory.ts`). */
   isOpening: true
   /** In a used invite: the node that has used it. */
   invitedNode: PeerId
-  /** In a key escrow: a node's encrypted seed, in base64url. */
-  escrowedKey: string
 }
 
+export type Fields = CommonFields & PinFields & BucketFields & InternalFields
 export type FieldName = keyof Fields
 /** An undefined value removes its field. */
 export type FieldChanges = { readonly [N in FieldName]?: Fields[N] | undefined }

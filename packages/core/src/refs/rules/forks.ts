@@ -4,7 +4,8 @@
  */
 import { CairnError } from '../../base/errors.ts'
 import type { ResolvedFork } from './fields.ts'
-import { fieldOf, hasField, haveSameFields, type Metadata, withFields } from './metadata.ts'
+import { facetsOf, recordType } from './meaning.ts'
+import { haveSameFields, type Metadata, withFields } from './metadata.ts'
 import type { RefRecord } from './record.ts'
 import { branchOf } from './recoveries.ts'
 import { internalRefKind } from './system-names.ts'
@@ -23,7 +24,7 @@ interface ForkView {
 }
 
 function resolvedIn({ metadata }: { metadata: Metadata }): readonly ResolvedFork[] {
-  return fieldOf(metadata, 'resolvedForks') ?? []
+  return facetsOf(metadata).resolvedForks ?? []
 }
 
 export function isResolvedFork(record: Pick<RefRecord, 'metadata'>, fork: { hash: string }): boolean {
@@ -34,7 +35,7 @@ export function isResolvedFork(record: Pick<RefRecord, 'metadata'>, fork: { hash
 /** Whether a resolved fork descends from the record, which a node that was off may still have. */
 export function precedesResolvedFork(best: RefRecord, record: RefRecord): boolean {
   // Separate creations of a ref share the first branch. They fork pins, and names without a recovery.
-  if (best.epoch === 0 || hasField(best.metadata, 'pin')) return false
+  if (best.epoch === 0 || recordType(best) === 'pin') return false
   return resolvedIn(best).some(
     (one) => one.type === 'position' && one.branch === branchOf(record) && record.sequence < one.sequence
   )
@@ -45,8 +46,7 @@ export function precedesResolvedFork(best: RefRecord, record: RefRecord): boolea
  * apart choose the same ref for the first pin of a root. Only a removal frees that ref for another title.
  */
 export function isOtherPin(record: RefRecord, best: RefRecord): boolean {
-  if (record.root === undefined || !hasField(record.metadata, 'pin') || !hasField(best.metadata, 'pin'))
-    return false
+  if (record.root === undefined || recordType(record) !== 'pin' || recordType(best) !== 'pin') return false
   const since = best.history.filter(({ sequence }) => sequence >= record.sequence)
   const isComplete = since.some(({ sequence }) => sequence === record.sequence)
   const isRetitled = !haveSameFields(record.metadata, best.metadata, 'title')

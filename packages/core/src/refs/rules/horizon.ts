@@ -8,7 +8,8 @@
  */
 import type { DataConfig } from '../../base/config.ts'
 import type { HorizonWindow } from './fields.ts'
-import { fieldOf, type Metadata, type MetadataByKey, withFields, withoutFields } from './metadata.ts'
+import { facetsOf } from './meaning.ts'
+import { type Metadata, type MetadataByKey, withFields, withoutFields } from './metadata.ts'
 import { METADATA_MAX, type RefRecord } from './record.ts'
 import { claimSequence } from './retention.ts'
 
@@ -38,7 +39,7 @@ export function horizonWindowMs({ collectGraceMs }: Pick<DataConfig, 'collectGra
 }
 
 export function collectionHorizon(record: HorizonRecord): number {
-  return fieldOf(record.metadata, 'log')?.horizon ?? windowOf(record)?.horizon ?? claimSequence(record)
+  return facetsOf(record.metadata).bucket?.log?.horizon ?? windowOf(record)?.horizon ?? claimSequence(record)
 }
 
 /**
@@ -101,13 +102,13 @@ function nextWindow(from: HorizonRecord, clock: HorizonClock, hasUploads: boolea
 
 /** Whether no commit has advanced the horizon for a whole window. Then only an empty commit will. */
 export function isHorizonIdle(record: HorizonRecord, { nowMs, windowMs }: HorizonClock): boolean {
-  if (fieldOf(record.metadata, 'log') !== undefined) return false
+  if (facetsOf(record.metadata).bucket?.log !== undefined) return false
   const current = windowOf(record)
   return current === undefined || Math.abs(nowMs - current.sinceMs) >= 2 * windowMs
 }
 
 function windowOf({ metadata, predecessors, root, lifetimeMs }: HorizonRecord): HorizonWindow | undefined {
-  const field = fieldOf(metadata, 'horizon')
+  const field = facetsOf(metadata).bucket?.horizon
   if (field === undefined || root === undefined || lifetimeMs > 0) return undefined
   return predecessors.length === 1 && predecessors[0]?.startsWith(field.predecessor) ? field : undefined
 }

@@ -1,6 +1,6 @@
 /**
- * Typed access to the protocol's fields (`fields.ts`) in the metadata of a record. An update leaves the other
- * entries as they are, including those that it cannot decode.
+ * Updates of the protocol's fields (`fields.ts`) in the metadata of a record. An update returns new metadata,
+ * and leaves the other entries as they are, including those that it cannot decode.
  */
 import { FIELD_CODECS } from './field-codecs.ts'
 import type { FieldChanges, FieldName, Fields } from './fields.ts'
@@ -23,20 +23,9 @@ export function fieldKey(name: FieldName): string {
   return FIELD_CODECS[name].key
 }
 
-function textOf(metadata: Metadata | undefined, name: FieldName): string | undefined {
+export function textOf(metadata: Metadata, name: FieldName): string | undefined {
   const wanted = fieldKey(name)
-  return Array.isArray(metadata) ? metadata.find(({ key }) => key === wanted)?.value : metadata?.[wanted]
-}
-
-/** Undefined if the field is absent or malformed. */
-export function fieldOf<N extends FieldName>(metadata: Metadata | undefined, name: N): Fields[N] | undefined {
-  const text = textOf(metadata, name)
-  return text === undefined ? undefined : FIELD_CODECS[name].decode(text)
-}
-
-/** Whether any of these fields is present, even with a malformed value. */
-export function hasField(metadata: Metadata | undefined, ...names: readonly FieldName[]): boolean {
-  return names.some((name) => textOf(metadata, name) !== undefined)
+  return Array.isArray(metadata) ? metadata.find(({ key }) => key === wanted)?.value : metadata[wanted]
 }
 
 /** Whether each of these fields has the same bytes in both, or is absent from both. */

@@ -4,10 +4,9 @@
  */
 import type { PeerId } from '../../base/block.ts'
 import { claimGroupId, claimGroupOf } from './claim-groups.ts'
+import { pinMeaningOf } from './meaning.ts'
 import {
   encodeFields,
-  fieldOf,
-  hasField,
   includesFields,
   type Metadata,
   type MetadataByKey,
@@ -25,11 +24,8 @@ const UPLOADS_MAX = 7
 export const PIN_CLAIM_FIELDS = ['uploads', 'pastUploads', 'hasOwnClaims'] as const
 
 function claimsOf(metadata: Metadata | undefined) {
-  return {
-    uploads: fieldOf(metadata, 'uploads') ?? [],
-    past: fieldOf(metadata, 'pastUploads') ?? [],
-    hasOwnClaims: fieldOf(metadata, 'hasOwnClaims') === true
-  }
+  const { uploads = [], pastUploads: past = [], hasOwnClaims = false } = pinMeaningOf(metadata)
+  return { uploads, past, hasOwnClaims }
 }
 
 /**
@@ -131,7 +127,7 @@ export function claimsInGroup(pin: PinNow, group: string): Record<string, string
 
 /** Whether a group's claims are the only ones that a pin has. */
 export function hasOnlyGroupClaims(metadata: MetadataByKey): boolean {
-  const [id = '', ...others] = claimsOf(metadata).uploads
-  const hasOtherClaims = others.length > 0 || hasField(metadata, 'pastUploads', 'hasOwnClaims')
+  const { uploads: [id = '', ...others] = [], pastUploads, hasOwnClaims } = pinMeaningOf(metadata)
+  const hasOtherClaims = others.length > 0 || pastUploads !== undefined || hasOwnClaims
   return claimGroupOf(id) !== undefined && !hasOtherClaims
 }

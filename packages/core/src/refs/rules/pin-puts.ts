@@ -5,14 +5,15 @@
  */
 
 import type { PinPut } from './fields.ts'
-import { fieldOf, type Metadata } from './metadata.ts'
+import { pinMeaningOf } from './meaning.ts'
+import type { Metadata } from './metadata.ts'
 import type { RefRecord } from './record.ts'
 
 /** The puts that a record lists. They fit a metadata value with any sequence. */
 const PUTS_MAX = 16
 
 export function putsOf(record: { metadata: Metadata } | undefined): readonly PinPut[] {
-  return fieldOf(record?.metadata, 'puts') ?? []
+  return pinMeaningOf(record?.metadata).puts ?? []
 }
 
 const isSamePut = (a: PinPut, b: PinPut): boolean => a.sequence === b.sequence && a.id === b.id

@@ -5,17 +5,12 @@
  */
 
 import type { PeerId } from '../../base/block.ts'
-import { encodeFields, fieldOf, isFieldKey, metadataEntries } from './metadata.ts'
+import { encodeFields, isFieldKey, metadataEntries } from './metadata.ts'
 import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './record.ts'
 import { keptRoots } from './retention.ts'
 
 /** Prefix of the metadata keys that describe a ref's origin. */
 export const LINEAGE_PREFIX = 'promoted.'
-
-/** The ref's only voter, if it has not been shared since its promotion. */
-export function soleVoterOf({ metadata }: Pick<RefBody, 'metadata'>): PeerId | undefined {
-  return fieldOf(metadata, 'soleVoter')
-}
 
 export interface Promotion {
   owner: PeerId

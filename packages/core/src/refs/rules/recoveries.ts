@@ -5,7 +5,8 @@
  */
 
 import type { Recovery } from './fields.ts'
-import { encodeFields, fieldOf, isFieldKey, type Metadata, metadataEntries } from './metadata.ts'
+import { facetsOf } from './meaning.ts'
+import { encodeFields, isFieldKey, type Metadata, metadataEntries } from './metadata.ts'
 import type { RefBody, RefMetadata } from './record.ts'
 
 /** As many recoveries as fit a metadata value. */
@@ -15,13 +16,9 @@ const FIRST_BRANCH = '0'
 
 type Lineage = Pick<RefBody, 'epoch' | 'since' | 'sequence' | 'metadata'>
 
-function recoveriesOf({ metadata }: { metadata: Metadata }): readonly Recovery[] {
-  return fieldOf(metadata, 'recoveries') ?? []
-}
-
 /** The predecessor's metadata, with one more recovery. */
 export function withRecovery(metadata: RefMetadata, recovery: Recovery & { id: string }): RefMetadata {
-  const recoveries = [...recoveriesOf({ metadata }), recovery].slice(-RECOVERIES_MAX)
+  const recoveries = [...(facetsOf(metadata).recoveries ?? []), recovery].slice(-RECOVERIES_MAX)
   const others = metadata.filter(({ key }) => !isFieldKey(key, 'recoveries'))
   return [...others, ...metadataEntries(encodeFields({ recoveries }))]
 }
@@ -33,15 +30,16 @@ export function withRecovery(metadata: RefMetadata, recovery: Recovery & { id: s
 export function branchOf(record: { epoch: number; metadata: Metadata }): string | undefined {
   return record.epoch === 0
     ? FIRST_BRANCH
-    : recoveriesOf(record).find(({ epoch }) => epoch === record.epoch)?.id
+    : facetsOf(record.metadata).recoveries?.find(({ epoch }) => epoch === record.epoch)?.id
 }
 
 /** Whether their recoveries prove that `best` does not descend from the record, which ranks lower. */
 export function hasDiverged(record: Lineage, best: Lineage): boolean {
   if (best.epoch === 0) return false
   if (record.epoch === best.epoch && record.since !== best.since) return true
-  const own = recoveriesOf(record)
-  return recoveriesOf(best).some(({ epoch, since, id }) =>
+  const { recoveries: own = [] } = facetsOf(record.metadata)
+  const { recoveries = [] } = facetsOf(best.metadata)
+  return recoveries.some(({ epoch, since, id }) =>
     epoch > record.epoch ? record.sequence >= since : own.some((one) => one.epoch === epoch && one.id !== id)
   )
 }

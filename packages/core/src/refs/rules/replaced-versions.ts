@@ -2,7 +2,7 @@
  * Retention policy for replaced versions. Content that an update mostly discards is pinned for a while, so
  * that putting the wrong folder under a name, once or every night, does not destroy the earlier content.
  */
-import { hasField } from './metadata.ts'
+import { facetsOf } from './meaning.ts'
 
 /**
  * Retention of a replaced version, in addition to the name's own, ms. Backups may go unchecked for a month.
@@ -42,7 +42,7 @@ export function declinesRetention(
   { keep, metadata }: { keep: number; metadata: Readonly<Record<string, string>> },
   requestedKeep: number | undefined
 ): boolean {
-  return keep === 0 && (requestedKeep === 0 || !hasField(metadata, 'createdMs'))
+  return keep === 0 && (requestedKeep === 0 || facetsOf(metadata).createdMs === undefined)
 }
 
 /** The label of the pin that retains a replaced version. */

@@ -4,7 +4,7 @@
  */
 import { toHex } from '../../base/bytes.ts'
 import type { Fields } from './fields.ts'
-import { fieldOf } from './metadata.ts'
+import { facetsOf } from './meaning.ts'
 import type { RefRecord } from './record.ts'
 
 const ROOT_BYTES = 8
@@ -18,6 +18,6 @@ export function setBackOf({ epoch, root }: { epoch: number; root: Uint8Array }):
 /** Whether the record is from before the recovery of `best`, and has the state that was given up. */
 export function isAbandonedState({ epoch, root }: RefRecord, best: RefRecord): boolean {
   if (root === undefined || epoch >= best.epoch) return false
-  const setBack = fieldOf(best.metadata, 'setBack')
+  const { setBack } = facetsOf(best.metadata)
   return setBack !== undefined && epoch < setBack.epoch && setBack.rootEnd === endOf(root)
 }

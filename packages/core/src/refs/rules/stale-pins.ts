@@ -5,7 +5,8 @@
  * compared by their title, time of creation and upload.
  */
 
-import { fieldOf, hasField, haveSameFields, withFields } from './metadata.ts'
+import { pinMeaningOf } from './meaning.ts'
+import { haveSameFields, withFields } from './metadata.ts'
 import { hasUnseenPut, putsOf } from './pin-puts.ts'
 import { METADATA_MAX } from './record.ts'
 
@@ -28,20 +29,17 @@ export function restating(
   return fits ? withFields(metadata, { restated: { epoch, sequence } }) : metadata
 }
 
-export function isRestated({ metadata }: Pick<PinRecord, 'metadata'>): boolean {
-  return hasField(metadata, 'restated')
-}
-
 /** A removal inherits the metadata of the pin that it removes. */
 function isRemovalOf(removal: PinRecord, pin: PinRecord): boolean {
   if (removal.root !== undefined) return false
-  if (hasField(pin.metadata, 'puts')) return !hasUnseenPut(putsOf(pin), putsOf(removal))
+  const { puts } = pinMeaningOf(pin.metadata)
+  if (puts !== undefined) return !hasUnseenPut(puts, putsOf(removal))
   return haveSameFields(removal.metadata, pin.metadata, 'title', 'createdMs', 'upload')
 }
 
 /** Whether the current record only repeats a pin that one of its forks has removed. */
 export function isRemovedByFork(current: PinRecord, forks: readonly PinRecord[]): boolean {
-  const restated = fieldOf(current.metadata, 'restated')
+  const { restated } = pinMeaningOf(current.metadata)
   if (current.root === undefined || restated === undefined) return false
   const { epoch, sequence } = restated
   return forks.some((fork) => isRemovalOf(fork, current) && fork.epoch >= epoch && fork.sequence > sequence)
@@ -49,6 +47,7 @@ export function isRemovedByFork(current: PinRecord, forks: readonly PinRecord[])
 
 /** Whether a fork has a put that no removal has seen. @param records the current record and all its forks */
 export function isUnseenPut(fork: PinRecord, records: readonly PinRecord[]): boolean {
-  const mayHavePut = hasField(fork.metadata, 'puts') || !isRestated(fork)
+  const { puts, isRestated } = pinMeaningOf(fork.metadata)
+  const mayHavePut = puts !== undefined || !isRestated
   return fork.root !== undefined && mayHavePut && !records.some((one) => isRemovalOf(one, fork))
 }

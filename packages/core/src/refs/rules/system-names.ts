@@ -13,16 +13,8 @@ export const INVITE_NAME_PREFIX = '.cairn-invite-'
 /** The prefix of the refs that hold trash entries. A number follows. Listings for users leave them out. */
 export const TRASH_NAME_PREFIX = '.cairn-trash-'
 
-export function isTrashName(name: string): boolean {
-  return name.startsWith(TRASH_NAME_PREFIX)
-}
-
 /** The prefix of the refs that claim blocks for the states of a backup. The API does not list them. */
 export const CLAIM_GROUP_NAME_PREFIX = '.cairn-claims-'
-
-export function isClaimGroupName(name: string): boolean {
-  return name.startsWith(CLAIM_GROUP_NAME_PREFIX)
-}
 
 export type InternalRefKind = 'credentials' | 'invite' | 'trash' | 'claim-group' | 'replication-factor'
 
@@ -31,6 +23,6 @@ export function internalRefKind(name: string): InternalRefKind | undefined {
   if (name === KEYS_BUCKET) return 'credentials'
   if (name === COPIES_NAME) return 'replication-factor'
   if (name.startsWith(INVITE_NAME_PREFIX)) return 'invite'
-  if (isTrashName(name)) return 'trash'
-  return isClaimGroupName(name) ? 'claim-group' : undefined
+  if (name.startsWith(TRASH_NAME_PREFIX)) return 'trash'
+  return name.startsWith(CLAIM_GROUP_NAME_PREFIX) ? 'claim-group' : undefined
 }

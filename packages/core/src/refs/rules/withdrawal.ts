@@ -7,7 +7,7 @@ import type { PeerId } from '../../base/block.ts'
 import { isRecovery } from './ballot.ts'
 import { maybeAcknowledged, type RefWant } from './draft.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
-import { hasField } from './metadata.ts'
+import { recordType } from './meaning.ts'
 import { compareRefs, type RefRecord } from './record.ts'
 
 /**
@@ -17,7 +17,7 @@ import { compareRefs, type RefRecord } from './record.ts'
 export function openChanges({ best, rivals }: RefEntry): RefRecord[] {
   return rivals
     .map(({ record }) => record)
-    .filter((record) => !hasField(record.metadata, 'pin') && !isRecovery(record))
+    .filter((record) => recordType(record) !== 'pin' && !isRecovery(record))
     .filter(({ root }) => root?.join() !== best?.record.root?.join())
 }
 

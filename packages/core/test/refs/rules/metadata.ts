@@ -1,114 +1,28 @@
-/** The protocol's fields in a record's metadata. The texts are those that every release signs and stores. */
+/** The encoding and the update of the protocol's fields in a record's metadata. */
+
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { PeerId } from '../../../src/base/block.ts'
-import type { FieldName, Fields } from '../../../src/refs/rules/fields.ts'
+import { FIELD_CODECS } from '../../../src/refs/rules/field-codecs.ts'
+import type { FieldName } from '../../../src/refs/rules/fields.ts'
 import {
   encodeFields,
-  fieldOf,
-  hasField,
   includesFields,
-  metadataEntries,
   withFields,
   withLeadingFields
 } from '../../../src/refs/rules/metadata.ts'
-
-const [ANN, BOB] = ['ann', 'bob'] as [PeerId, PeerId]
-const [UPLOAD, OTHER_UPLOAD] = ['a'.repeat(64), 'b'.repeat(64)]
-const PREFIX = '0123456789abcdef'
-
-const EXAMPLES: { [N in FieldName]: [key: string, text: string, value: Fields[N]] } = {
-  put: [
-    'put',
-    'cid 10 20 ann 3:token:base',
-    {
-      root: 'cid',
-      bytes: 10,
-      timeMs: 20,
-      writer: 'ann',
-      proof: { replicas: 3, lossToken: 'token', base: 'base' }
-    }
-  ],
-  isEncrypted: ['put.encrypted', '1', true],
-  digests: ['digests', 'new old', ['new', 'old']],
-  replaced: ['root.replaced', '30 20', { timeMs: 30, putMs: 20 }],
-  createdMs: ['created', '10', 10],
-  backupReport: [
-    'backup',
-    '1 cid 20 2 3 1',
-    { root: 'cid', atMs: 20, unread: 2, hidden: 3, allowShrink: true }
-  ],
-  damage: ['damaged', '1', 'unaccepted'],
-  acceptedLosses: ['damaged.accepted', '2 a0', { count: 2, filter: 0xa0n }],
-  recoveries: ['recovered.epochs', '1:5:ab', [{ epoch: 1, since: 5, id: 'ab' }]],
-  setBack: ['recovered.without', `2 ${PREFIX}`, { epoch: 2, rootEnd: PREFIX }],
-  resolvedForks: [
-    'resolved-forks',
-    `${PREFIX} ab:10`,
-    [
-      { type: 'record', hashPrefix: PREFIX },
-      { type: 'position', branch: 'ab', sequence: 36 }
-    ]
-  ],
-  soleVoter: ['alone', 'ann', ANN],
-  inlineSequence: ['inline', '2', 2],
-  pin: ['pin', '1', true],
-  title: ['title', 'my photos', 'my photos'],
-  upload: ['upload', '', ''],
-  blocks: ['blocks', '3', 3],
-  bytes: ['bytes', '0', 0],
-  hasSiblings: ['more', '1', true],
-  uploads: ['uploads', `${UPLOAD} ${OTHER_UPLOAD}`, [UPLOAD, OTHER_UPLOAD]],
-  pastUploads: ['past', UPLOAD, [UPLOAD]],
-  hasOwnClaims: ['holds', '1', true],
-  puts: ['puts', '2:b', [{ sequence: 2, id: 'b' }]],
-  restated: ['restated', '1:5', { epoch: 1, sequence: 5 }],
-  createdBy: ['by', 'ann', ANN],
-  isPlain: ['bucket.plain', '1', true],
-  bucketSinceMs: ['bucket.since', '40', 40],
-  rules: ['bucket.rules', 'lock', 'lock'],
-  isCounted: ['bucket.counted', '1', true],
-  checked: ['bucket.checked', '1.5', { epoch: 1, sequence: 5 }],
-  defaultEncryption: ['bucket.sse', 'AES256', 'AES256'],
-  hasLifecycle: ['bucket.lifecycle', '1', true],
-  settingsMs: ['bucket.settings', '50', 50],
-  dedup: ['dedup', '0', '0'],
-  commitIds: ['changes', 'new old', ['new', 'old']],
-  lastEdit: ['bucket.edit', '7 5 60 step', { rootSequence: 7, sequence: 5, timeMs: 60, step: 'step' }],
-  horizon: [
-    'bucket.horizon',
-    `${PREFIX} 4 6 70 0`,
-    { predecessor: PREFIX, horizon: 4, next: 6, sinceMs: 70, isUsed: false }
-  ],
-  log: [
-    'bucket.log',
-    'id 1 9 4 2 ann bob',
-    { id: 'id', epoch: 1, folded: 9, horizon: 4, quorum: 2, members: [ANN, BOB] }
-  ],
-  isOpening: ['opening', '1', true],
-  invitedNode: ['node', 'bob', BOB],
-  escrowedKey: ['node-key', 'c2VlZA', 'c2VlZA']
-}
+import { FIELD_EXAMPLES } from '../../support/field-examples.ts'
 
 test('each field has its stored key and text', () => {
-  for (const name of Object.keys(EXAMPLES) as FieldName[]) {
-    const [key, text, value] = EXAMPLES[name]
+  for (const name of Object.keys(FIELD_EXAMPLES) as FieldName[]) {
+    const [key, text, value] = FIELD_EXAMPLES[name]
     assert.equal(encodeFields({ [name]: value }), { [key]: text })
-    assert.equal(fieldOf({ [key]: text }, name), value, name)
-    assert.equal(fieldOf(metadataEntries({ [key]: text }), name), value, name)
+    assert.equal(FIELD_CODECS[name].decode(text), value, name)
   }
 })
 
 test('a put without a writer or a proof keeps its text', () => {
   for (const put of ['cid 10 20', 'cid 10 20 ann', 'cid 10 20  3:token'])
-    assert.equal(encodeFields({ put: fieldOf({ put }, 'put') }), { put })
-})
-
-test('a malformed field is present but has no value, and unknown rules still guard a bucket', () => {
-  const metadata = { pin: '', created: 'yesterday', 'bucket.log': 'id', 'bucket.rules': 'later' }
-  for (const name of ['pin', 'createdMs', 'log'] as const)
-    assert.equal([hasField(metadata, name), fieldOf(metadata, name)], [true, undefined], name)
-  assert.is(fieldOf(metadata, 'rules'), 'unknown')
+    assert.equal(encodeFields({ put: FIELD_CODECS.put.decode(put) }), { put })
 })
 
 test('an update changes only its fields, and moves none unless they must lead', () => {

@@ -4,12 +4,8 @@ import * as assert from 'uvu/assert'
 import { decideVote, newBallot } from '../../../src/refs/rules/ballot.ts'
 import { draftRef } from '../../../src/refs/rules/draft.ts'
 import { emptyEntry, mergeEntry } from '../../../src/refs/rules/entry.ts'
-import {
-  LINEAGE_PREFIX,
-  metadataAfter,
-  promotedBody,
-  soleVoterOf
-} from '../../../src/refs/rules/promotion.ts'
+import { facetsOf } from '../../../src/refs/rules/meaning.ts'
+import { LINEAGE_PREFIX, metadataAfter, promotedBody } from '../../../src/refs/rules/promotion.ts'
 import { METADATA_MAX, readRef } from '../../../src/refs/rules/record.ts'
 import { cryptoOf, ids, NETWORK, record, voted } from '../../support/refs.ts'
 
@@ -63,7 +59,7 @@ promotion('a promoted ref retains the roots of the original', () => {
 })
 
 promotion('it has a single voter until it is shared, and always keeps its origin', () => {
-  assert.is(soleVoterOf(next()), SELF)
+  assert.is(facetsOf(next().metadata).soleVoter, SELF)
   assert.equal(next().electorate, [SELF])
   const retold = next({ metadata: [{ key: 'size', value: '2' }] })
   assert.equal(retold.electorate, [SELF])
@@ -73,7 +69,7 @@ promotion('it has a single voter until it is shared, and always keeps its origin
   )
   for (const how of [{ share: true }, { recover: true }]) {
     const shared = next(how)
-    assert.is(soleVoterOf(shared), undefined)
+    assert.is(facetsOf(shared.metadata).soleVoter, undefined)
     assert.equal(shared.electorate, ids('d', 'e', 'f'))
     assert.ok(shared.metadata.some(({ key }) => key === 'promoted.name'))
   }

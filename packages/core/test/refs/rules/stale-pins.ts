@@ -1,10 +1,11 @@
 /** The merge of a pin's removal with the updates of the other side of a partition. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { pinMeaningOf } from '../../../src/refs/rules/meaning.ts'
 import { encodeField } from '../../../src/refs/rules/metadata.ts'
 import { hasDivergedPut, mergePuts } from '../../../src/refs/rules/pin-puts.ts'
 import { METADATA_MAX, type RefRecord } from '../../../src/refs/rules/record.ts'
-import { isRemovedByFork, isRestated, isUnseenPut, restating } from '../../../src/refs/rules/stale-pins.ts'
+import { isRemovedByFork, isUnseenPut, restating } from '../../../src/refs/rules/stale-pins.ts'
 
 const metadata = { title: 'scans/', created: '1', upload: 'first' }
 const pin = { epoch: 0, sequence: 2, root: 'root', metadata }
@@ -61,7 +62,7 @@ stale('a lower record is a fork if the list of the latest covers its put, but la
 
 stale('the field never makes the metadata too long', () => {
   const full = Object.fromEntries(Array.from({ length: METADATA_MAX }, (_, i) => [`key${i}`, '']))
-  assert.not(isRestated({ metadata: restating(pin, full) }))
+  assert.not(pinMeaningOf(restating(pin, full)).isRestated)
 })
 
 stale.run()
