@@ -1,7 +1,7 @@
 // limit: 120 s
 // beside others
 /**
- * Runs the IPFS blockstore conformance suite against Cairn's stores, from a separately installed workspace.
+ * Runs the IPFS blockstore conformance suite against Cairn's store, from a separately installed workspace.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -29,13 +29,13 @@ function install(): boolean {
   }
 }
 
-blockstore('passes on disk and in memory', async () => {
+blockstore('passes on a disk', async () => {
   if (!install()) return
   // The limit of this file ends a hang. Mocha's own, 2 s for each test, would fail on a busy machine.
   const args = [...process.execArgv, MOCHA, '--reporter', 'dot', '--timeout', '0', 'run.mjs']
   const { code, stdout, stderr } = await finished(process.execPath, args, { cwd: WORKSPACE })
   assert.is(code, 0, stdout + stderr)
-  assert.match(stdout, /36 passing/)
+  assert.match(stdout, /18 passing/)
   assert.not.match(stdout, /failing/)
 })
 

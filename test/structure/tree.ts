@@ -63,7 +63,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'trash',
     'disk'
   ],
-  store: ['contract', 'segments', 'catalog', 'blocks', 'memory', 'maintenance', 'migrations', 'disks'],
+  store: ['contract', 'segments', 'catalog', 'blocks', 'maintenance', 'migrations', 'disks'],
   node: [
     'api',
     'base',

@@ -2,10 +2,10 @@
 
 export { type Compressor, createCompressor } from './compression/compressor.ts'
 export { type Compressed, compress, uncompressed, unpooled } from './compression/frames.ts'
-export { isWorthCompressing } from './compression/probe.ts'
 export { renameWithRetry } from './disk/rename.ts'
 export { replaceFile } from './disk/replace-file.ts'
 export { diskSpace } from './disk/space.ts'
+export { syncDirectory } from './disk/sync-directory.ts'
 export { syncPaths } from './disk/syncs.ts'
 export { ifExists, readText } from './disk/text-file.ts'
 export { isSingleFrame } from './zstd/codec.ts'

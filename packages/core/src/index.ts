@@ -197,7 +197,6 @@ export {
 } from './membership/link-servers.ts'
 export {
   checkMetadata,
-  departed,
   isOnline,
   leftStatement,
   type Member,
@@ -208,8 +207,7 @@ export {
   peerIdCodec,
   type Standing,
   signedMemberCodec,
-  supersedes,
-  unsignedCodec
+  supersedes
 } from './membership/member.ts'
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'
@@ -533,7 +531,6 @@ export {
 export type { OwnedCopy } from './seats/messages.ts'
 export { mayHaveLostLease } from './seats/own-lease.ts'
 export { estimateUsage, freeQuota, type OwnerQuota, quotaExceeded, quotaText } from './seats/owner-quota.ts'
-export { panelOf, witnessesAmong } from './seats/panel.ts'
 export {
   linkSiblings,
   nodesOfPerson,

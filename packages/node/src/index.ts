@@ -15,6 +15,7 @@ export type * from './api/index.ts'
 export { toJson } from './base/json.ts'
 export { createSemaphore, type Release, type Semaphore, type SemaphoreOptions } from './base/semaphore.ts'
 export { VERSION } from './base/version.ts'
+export { within } from './base/within.ts'
 export { sharedBlocks, treeSize } from './claims/tree-diff.ts'
 export { createAccess } from './home/access.ts'
 export {

@@ -26,7 +26,7 @@ import { SlotChanges } from './catalog/slot-changes.ts'
 import { slotSource } from './catalog/slot-source.ts'
 import type { Totals } from './catalog/space-accounting.ts'
 import { collectedPage, unclaimedPage } from './catalog/tombstone-listing.ts'
-import { withoutSignatures } from './contract/claims.ts'
+import { unite, withoutSignatures } from './contract/claims.ts'
 import type {
   BlockHead,
   BlockStat,
@@ -58,7 +58,6 @@ import { reclaimableBytesOf } from './maintenance/compact.ts'
 import { DELETE_OPS, deleteOrphans } from './maintenance/orphans.ts'
 import { inUsePath, type Recovered, rebuildFlagPath } from './maintenance/recover.ts'
 import type { ScrubReport } from './maintenance/scrub.ts'
-import { unite } from './memory/ledger.ts'
 import { convertClaims } from './migrations/claim-conversion.ts'
 import { Conversion } from './migrations/index-conversion.ts'
 import type { Files } from './segments/files.ts'

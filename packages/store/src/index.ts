@@ -1,7 +1,7 @@
-/** Block storage: blocks and their claims on one or several disks, or in memory. */
+/** Block storage: blocks and their claims on one or several disks. */
 
 export { blockBuffers } from '@cairn/blocks/hashing'
-export { type Compressed, type Compressor, compress, createCompressor, unpooled } from '@cairn/blocks/node'
+export { type Compressed, type Compressor, createCompressor, unpooled } from '@cairn/blocks/node'
 export { blockstoreOf } from './blockstore.ts'
 export { type CacheChange, type CacheTable, openCacheTable } from './cache-table.ts'
 export { createScratchSet, type ScratchSet } from './catalog/scratch.ts'
@@ -15,12 +15,10 @@ export { exportBlocks, openOffline } from './export.ts'
 export { type HeldLock, holdLock } from './lock.ts'
 export type { ScrubOptions } from './maintenance/background.ts'
 export type { RecoveryProgress } from './maintenance/recover.ts'
-export * from './memory/memory.ts'
 export { openStore } from './open.ts'
 export { type DisksOptions, openDisks } from './open-disks.ts'
 export { createStoreCounters } from './segments/counters.ts'
 export { CAPACITY_MIN, dropBallast } from './segments/free-space.ts'
 export type { Identity } from './segments/identity.ts'
-export { syncDirectory } from './segments/sync-directory.ts'
 export { verifiedBlock, verifySoon } from './segments/verify.ts'
 export { Watchdog } from './segments/watchdog.ts'

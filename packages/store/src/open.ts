@@ -2,7 +2,6 @@
  * Opening a disk store: reads its identity, runs crash recovery, and finds the append position. If the disk
  * is too full for that, the ballast is released first.
  */
-import type { Usage } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { seconds } from './blocks/operations.ts'
 import { type Catalog, newSegment } from './catalog/catalog.ts'
@@ -72,14 +71,6 @@ async function open(options: OpenOptions): Promise<DiskStore> {
     await files.close()
     throw storeError(cause, `cannot open the store in ${directory}`)
   }
-}
-
-/** Rebuilds a store's index from its segments. The store must not be open. */
-export async function rebuildStore(options: OpenOptions): Promise<Usage> {
-  const store = await openStore({ ...options, rebuild: true })
-  const usage = store.usage()
-  await store.close()
-  return usage
 }
 
 /** The append position: the end of the last segment if its first page is intact, else a new segment. */

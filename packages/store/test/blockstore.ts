@@ -2,8 +2,8 @@ import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { blockstoreOf } from '../src/blockstore.ts'
-import { memoryStore } from '../src/memory/memory.ts'
 import { inScratch, withStore } from './scratch.ts'
+import { memoryStore } from './support/memory-store.ts'
 
 const blockstore = suite('blockstoreOf')
 

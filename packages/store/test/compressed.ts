@@ -9,9 +9,9 @@ import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Store } from '../src/contract/store.ts'
 import { exportBlocks } from '../src/export.ts'
-import { memoryStore } from '../src/memory/memory.ts'
 import { failure, ONE } from './conformance/samples.ts'
 import { CAPACITY_BYTES, entry, flip, inScratch, segmentNames, withStore } from './scratch.ts'
+import { memoryStore } from './support/memory-store.ts'
 
 const compressed = suite('a store with compression')
 

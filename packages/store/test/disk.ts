@@ -7,7 +7,7 @@ import { CarBlockIterator } from '@ipld/car'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { DiskStore } from '../src/disk.ts'
-import { openStore, rebuildStore } from '../src/open.ts'
+import { openStore } from '../src/open.ts'
 import { matches } from '../src/segments/verify.ts'
 import { sampleBlock, sampleClaim, storeContract } from './conformance/contract.ts'
 import { CAPACITY_BYTES, damage, entry, inScratch, segmentNames, withStore } from './scratch.ts'
@@ -73,7 +73,7 @@ disk('random puts, claims, deletes, compactions and rebuilds match a model', () 
     } finally {
       await store.close()
     }
-    await rebuildStore({ directory, capacity: CAPACITY_BYTES })
+    await (await openStore({ directory, capacity: CAPACITY_BYTES, rebuild: true })).close()
     await withStore({ directory }, (again) => compare(again, model))
   })
 )

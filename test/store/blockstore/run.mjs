@@ -1,12 +1,12 @@
 /**
- * The IPFS blockstore conformance suite, run against Cairn's disk and memory stores. It needs 100 packages,
+ * The IPFS blockstore conformance suite, run against Cairn's store. It needs 100 packages,
  * so it is installed separately with `npm ci` in this directory. test/store/blockstore.ts runs it.
  */
 import { mkdtemp, rm } from 'node:fs/promises'
 import { registerHooks } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { blockstoreOf, memoryStore, openStore } from '../../../packages/store/src/index.ts'
+import { blockstoreOf, openStore } from '../../../packages/store/src/index.ts'
 
 // Replaces the one file of aegir that the suite imports. All of aegir would be 1,500 packages.
 registerHooks({
@@ -35,12 +35,5 @@ describe('the store on a disk', () => {
     async teardown(blockstore) {
       await open.get(blockstore)?.()
     }
-  })
-})
-
-describe('the store in memory', () => {
-  interfaceBlockstoreTests({
-    setup: async () => blockstoreOf(memoryStore({ capacity: CAPACITY_BYTES })),
-    teardown: async () => undefined
   })
 })

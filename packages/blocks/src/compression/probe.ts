@@ -35,8 +35,3 @@ export function redundancyOf(bytes: Uint8Array): number {
   const sampled = runs * SAMPLE_RUN_BYTES
   return (2 * counts.length * collisions) / (sampled * (sampled - 1))
 }
-
-/** Whether a sample of the block suggests that it compresses. */
-export function isWorthCompressing(bytes: Uint8Array): boolean {
-  return redundancyOf(bytes) >= REDUNDANCY_MIN
-}

@@ -62,3 +62,7 @@ export async function onDisk<T>(path: string, action: () => Promise<T>): Promise
     throw diskError(cause, path)
   }
 }
+
+export function hasCode(cause: unknown, codes: readonly string[]): boolean {
+  return isError(cause) && codes.includes(systemCode(cause) ?? '')
+}

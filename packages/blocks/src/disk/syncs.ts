@@ -5,18 +5,12 @@
 import fs, { constants } from 'node:fs'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { isError } from '@cairn/core'
-import { diskError, systemCode } from './error.ts'
+import { diskError, hasCode } from './error.ts'
 import { diskPath } from './path.ts'
+import { isSyncUnsupported } from './sync-directory.ts'
 
 /** The entries of one batch. Each holds a descriptor. */
 const SYNC_BATCH = 128
-
-/**
- * Some network file systems lack the call (EINVAL, ENOTSUP), and commit before they reply. Windows flushes
- * only a file that is open for writing (EPERM), and NTFS journals its directories.
- */
-const UNSUPPORTED_CODES = ['EINVAL', 'ENOTSUP', ...(process.platform === 'win32' ? ['EPERM', 'EISDIR'] : [])]
 
 export interface SyncRequest {
   path: string
@@ -64,7 +58,7 @@ export function createSync(isBlocking = false): Sync {
     try {
       await fsync(file)
     } catch (cause) {
-      if (!hasCode(cause, UNSUPPORTED_CODES)) throw cause
+      if (!isSyncUnsupported(cause)) throw cause
     } finally {
       await close(file)
     }
@@ -113,6 +107,3 @@ export async function inBatches<T>(items: Iterable<T>, start: (item: T) => Promi
   for (const item of items) if (running.push(start(item)) === SYNC_BATCH) await finish()
   await finish()
 }
-
-const hasCode = (cause: unknown, codes: readonly string[]): boolean =>
-  isError(cause) && codes.includes(systemCode(cause) ?? '')

@@ -6,6 +6,7 @@
 import { CairnError, concat, toHex } from '@cairn/core'
 import { type Block, CODECS, cidOf, HASHES } from '../dag/cid.ts'
 import type { Link } from '../dag/dag-pb.ts'
+import { compareBytes } from '../dag/hamt.ts'
 import { encodeDirectory } from '../dag/unixfs.ts'
 import type { Root } from '../tree/file.ts'
 import { HASH_BYTES, uint32 } from './access.ts'
@@ -58,19 +59,11 @@ export function newBlockSet(): BlockSet {
       sorted ??= Array.from({ length: count }, (_, i) =>
         records.subarray(i * RECORD_BYTES, (i + 1) * RECORD_BYTES)
       )
-        .sort(compareHashes)
-        .filter((entry, i, all) => i === 0 || compareHashes(entry, all[i - 1] as Uint8Array) !== 0)
+        .sort(compareBytes)
+        .filter((entry, i, all) => i === 0 || compareBytes(entry, all[i - 1] as Uint8Array) !== 0)
       return sorted
     }
   }
-}
-
-function compareHashes(a: Uint8Array, b: Uint8Array): number {
-  for (let i = 0; i < HASH_BYTES; i++) {
-    const difference = (a[i] as number) - (b[i] as number)
-    if (difference !== 0) return difference
-  }
-  return 0
 }
 
 export const hashIn = (entry: Uint8Array): Uint8Array => entry.slice(0, HASH_BYTES)

@@ -1,4 +1,4 @@
-/** The CRCs that Node lacks, from `hash-wasm`. Node's own CRC-32C needs 26.14, which Cairn does not require. */
+/** The CRCs that Node lacks, from `hash-wasm`. Node has CRC-32C only from 26.14 on. */
 import { createCRC32, createCRC64, type IHasher } from 'hash-wasm'
 import { CRC32C, CRC64NVME } from './crc.ts'
 import type { Sum } from './worker-main.ts'

@@ -2,10 +2,13 @@ import { BLOCK_BYTES_MAX, seeded } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { REDUNDANCY_MIN, redundancyOf } from '../../src/compression/probe.ts'
 import { endWarmUp } from '../../src/hashing.ts'
-import { type Compressed, compress, isWorthCompressing, uncompressed } from '../../src/node.ts'
+import { type Compressed, compress, uncompressed } from '../../src/node.ts'
 
 endWarmUp()
+
+const isWorthCompressing = (bytes: Uint8Array): boolean => redundancyOf(bytes) >= REDUNDANCY_MIN
 
 const compression = suite('compression')
 

@@ -3,10 +3,10 @@
  * read without it.
  */
 import { hash, randomBytes } from 'node:crypto'
-import { open, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
-import { ifExists } from '@cairn/blocks/node'
+import { ifExists, syncDirectory } from '@cairn/blocks/node'
 import { CairnError, equalBytes } from '@cairn/core'
 import { CLUSTER_FOLDER } from './home.ts'
 import { makeKeysFolder } from './keys.ts'
@@ -81,19 +81,6 @@ export async function exchangeSecret(home: string, secret: Uint8Array): Promise<
   await rename(next, path)
   await syncDirectory(dirname(path))
   return copy
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  if (process.platform === 'win32') return // directories cannot be opened there
-  const folder = await open(path, 'r')
-  try {
-    await folder.sync()
-  } catch (error) {
-    // Some file systems cannot sync a directory.
-    if (!['EINVAL', 'ENOTSUP'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error
-  } finally {
-    await folder.close()
-  }
 }
 
 export const newSecret = (): Uint8Array => new Uint8Array(randomBytes(SECRET_BYTES))

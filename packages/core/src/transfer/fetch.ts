@@ -18,7 +18,6 @@ export {
   cancelRead,
   hasRepairCapacity,
   onWantStored,
-  type WantRequest,
   want
 } from './fetch-requests.ts'
 export { createFetches, type FetchAction, type Fetches } from './fetch-state.ts'

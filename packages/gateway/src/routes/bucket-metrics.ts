@@ -4,7 +4,7 @@
  */
 import { type BucketQuota, type BucketUsage, decodeCounters, USAGE_KEY } from '@cairn/blocks'
 import { CairnError, facetsOf, fromRefName } from '@cairn/core'
-import type { CairnNode, RefRecordView } from '@cairn/node'
+import { type CairnNode, type RefRecordView, within } from '@cairn/node'
 import { isHidden } from '@cairn/node/routes'
 import { gauge, type Metric, samplesOf } from './metrics-format.ts'
 
@@ -48,9 +48,7 @@ export function createBucketMetrics({
     refreshing ??= refresh(listed).finally(() => {
       refreshing = undefined
     })
-    const limit = Promise.withResolvers<void>()
-    const timer = setTimeout(limit.resolve, WAIT_MS)
-    await Promise.race([refreshing, limit.promise]).finally(() => clearTimeout(timer))
+    await within(WAIT_MS, refreshing)
     return [
       gauge('cairn_buckets', 'Buckets, with or without a known size.', all.length),
       ...sizeMetrics(sizes)

@@ -69,7 +69,6 @@ interface Item {
   readonly depth: number
   /** The requested byte range, for a partial file. */
   readonly range?: { readonly start: number; readonly end: number }
-  readonly isShard?: boolean
 }
 
 async function* blocksOf(found: Found, request: CarRequest, getBlock: GetBlock): AsyncGenerator<Block, void> {

@@ -6,9 +6,8 @@ import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
 import { setMode } from '@cairn/blocks/fs'
-import { ifExists, renameWithRetry } from '@cairn/blocks/node'
+import { ifExists, renameWithRetry, syncDirectory as syncOne } from '@cairn/blocks/node'
 import { CairnError, isError } from '@cairn/core'
-import { syncDirectory as syncOne } from '@cairn/store'
 import { unlessHung, withDiskReserve } from './disk-reserve.ts'
 
 /** Permission bits of group and others. */

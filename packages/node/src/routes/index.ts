@@ -16,29 +16,24 @@ export { CREDENTIAL_FIELDS, LAST_USE, originOf } from './access.ts'
 export * from './bucket-access.ts'
 export { changedQuota, KEY, QUOTA, QUOTA_QUERY } from './buckets.ts'
 export * from './match.ts'
-export { API_VERSION } from './node.ts'
 export * from './route.ts'
 export {
   atMs,
   CID_CHARS_MAX,
   CID_TEXT,
-  CIDS_MAX,
   cid,
   faultKind,
   flag,
   forecast,
-  hex,
-  holder,
   memberState,
   number,
   PIN_LABEL,
   peer,
   QUERY_TEXT,
   shapeOf,
-  text,
-  usage
+  text
 } from './schemas.ts'
-export { outcome, PUT_QUERY, putOptionsIn, uploadIdIn } from './uploads.ts'
+export { PUT_QUERY, putOptionsIn, uploadIdIn } from './uploads.ts'
 
 export const SHARED_ROUTES = [
   ...NODE_ROUTES,

@@ -2,8 +2,8 @@
 // limit: 180 s
 import { cidOf } from '@cairn/blocks'
 import { type BlockKey, type CoreEvent, type HeldClaim, signChange, slotOf } from '@cairn/core'
-import { memoryStore } from '@cairn/store'
 import { sameSlot } from '@cairn/store/contract'
+import { memoryStore } from '@cairn/store/memory'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { listSlots } from '../../src/blocks/anti-entropy.ts'

@@ -1,7 +1,7 @@
 /** What core is told of the owners of blocks, by claims with real signatures in the store in memory. */
 import { keyOf } from '@cairn/blocks'
 import { type Change, type CoreEvent, type PeerId, SLOTS, signChange } from '@cairn/core'
-import { memoryStore } from '@cairn/store'
+import { memoryStore } from '@cairn/store/memory'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { dropExpired, listOwned } from '../../src/blocks/lease-expiry.ts'

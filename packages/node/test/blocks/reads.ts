@@ -10,7 +10,7 @@ import {
   signChange,
   trustedHeaders
 } from '@cairn/core'
-import { memoryStore } from '@cairn/store'
+import { memoryStore } from '@cairn/store/memory'
 import { generateKeyPair } from '@libp2p/crypto/keys'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { suite } from 'uvu'

@@ -1,7 +1,7 @@
 import { mock } from 'node:test'
 import { keyOf } from '@cairn/blocks'
 import type { CoreEvent, PeerId } from '@cairn/core'
-import { memoryStore } from '@cairn/store'
+import { memoryStore } from '@cairn/store/memory'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { FRIENDS_SURPLUS_SHARE, startSummaries } from '../../src/blocks/slot-summaries.ts'

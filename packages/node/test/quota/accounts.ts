@@ -1,6 +1,6 @@
 import { keyOf } from '@cairn/blocks'
 import { type BlockKey, chargeOf, pick, seeded, signChange, slotOf } from '@cairn/core'
-import { memoryStore } from '@cairn/store'
+import { memoryStore } from '@cairn/store/memory'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { withBacklog } from '../../src/home/backlog-store.ts'

@@ -5,13 +5,13 @@
  */
 import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { syncDirectory } from '@cairn/blocks/node'
 import { type BlockKey, type KeyRange, slotOf } from '@cairn/core'
 import { createStoreCounters, type StoreCounters } from '../segments/counters.ts'
 import { storeError } from '../segments/disk-errors.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { InlineReads } from '../segments/inline-reads.ts'
 import type { Position } from '../segments/record.ts'
-import { syncDirectory } from '../segments/sync-directory.ts'
 import { Watchdog } from '../segments/watchdog.ts'
 import { BatchLookups } from './batch-lookups.ts'
 import {

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto'
 import {
+  type BlockKey,
   bool,
   bytes,
   CairnError,
@@ -151,4 +152,21 @@ function byClaimant(a: Register, b: Register): number {
 /** The digest of a block's claims for anti-entropy. Excludes proofs, since one claim may have several. */
 export function claimsDigest(claims: readonly Register[]): Uint8Array {
   return hash('sha256', encode(comparedCodec, [...comparedClaims(claims)]), 'buffer')
+}
+
+/** Merges entries by key: the first bytes given, and all claims. */
+export function unite(entries: readonly Entry[]): Entry[] {
+  const united = new Map<BlockKey, Entry>()
+  for (const entry of entries) {
+    checkClaims(entry.claims)
+    const known: Entry | undefined = united.get(entry.key)
+    if (known === undefined) {
+      united.set(entry.key, entry)
+      continue
+    }
+    // the first bytes are kept
+    const claims = [...known.claims, ...entry.claims]
+    united.set(entry.key, { ...(known.bytes === undefined ? entry : known), claims })
+  }
+  return [...united.values()]
 }

@@ -1,6 +1,6 @@
 /**
- * The `Store` interface, with the types and limits that the memory and disk stores share. `contract.ts` is
- * its conformance suite. An ended claim is a tombstone; a block that has only tombstones is unclaimed.
+ * The `Store` interface, with its types and limits. Its conformance suite is in `test/conformance`.
+ * An ended claim is a tombstone; a block that has only tombstones is unclaimed.
  */
 import type { Usage } from '@cairn/blocks'
 import {

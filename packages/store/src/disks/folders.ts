@@ -4,11 +4,10 @@
  */
 import { copyFile, mkdir, open, readdir, readFile, realpath, rm } from 'node:fs/promises'
 import { dirname, join, sep } from 'node:path'
-import { diskSpace, renameWithRetry } from '@cairn/blocks/node'
+import { diskSpace, renameWithRetry, syncDirectory } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from '../segments/disk-errors.ts'
 import { statIfExists } from '../segments/presence.ts'
-import { syncDirectory } from '../segments/sync-directory.ts'
 import { isDiskId } from './layout.ts'
 
 const LABEL_NAME = 'disk.json'

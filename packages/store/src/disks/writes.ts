@@ -4,8 +4,8 @@
  */
 import { type BlockKey, CairnError, isUnclaimed, slotOf } from '@cairn/core'
 import { createCallOrder } from '../blocks/call-order.ts'
+import { unite } from '../contract/claims.ts'
 import type { Entry } from '../contract/store.ts'
-import { unite } from '../memory/ledger.ts'
 import { findCorrupt, isSmallUnverified, throwMismatch, verifyLarge } from '../segments/verify.ts'
 import { type Disk, DiskRefusal, type DiskSet } from './disk-set.ts'
 import type { Mover } from './mover.ts'

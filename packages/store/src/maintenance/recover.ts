@@ -4,7 +4,7 @@
  * trusted, because after a failed fsync the page cache may show bytes that never reached the disk
  * (fsyncgate). Only that tail is ever truncated.
  */
-import { rm, stat, writeFile } from 'node:fs/promises'
+import { rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type BlockKey, CairnError } from '@cairn/core'
 import { Catalog, type CatalogState, type SegmentRow } from '../catalog/catalog.ts'
@@ -13,6 +13,7 @@ import { Replay } from '../catalog/replay.ts'
 import type { Totals } from '../catalog/space-accounting.ts'
 import type { Files } from '../segments/files.ts'
 import { ALIGN_BYTES, isSegmentPage, nonceOfPage } from '../segments/format.ts'
+import { statIfExists } from '../segments/presence.ts'
 import type { Position } from '../segments/record.ts'
 import { type ScannedGroup, scanSegment } from '../segments/scan.ts'
 import { areSections, matchesStored } from '../segments/verify.ts'
@@ -126,11 +127,8 @@ async function catchUp(
   }
 }
 
-function exists(path: string): Promise<boolean> {
-  return stat(path).then(
-    () => true,
-    () => false
-  )
+async function exists(path: string): Promise<boolean> {
+  return (await statIfExists(path)) !== undefined
 }
 
 async function openCatalog(directory: string, { files, writeBufferBytes }: Recovery): Promise<Catalog> {

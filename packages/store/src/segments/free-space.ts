@@ -6,10 +6,9 @@
 import { randomFillSync } from 'node:crypto'
 import { mkdir, open, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { diskSpace } from '@cairn/blocks/node'
+import { diskSpace, syncDirectory } from '@cairn/blocks/node'
 import { CairnError, sized } from '@cairn/core'
 import { isErrno } from './disk-errors.ts'
-import { syncDirectory } from './sync-directory.ts'
 
 const MiB = 1024 * 1024
 /** Minimum capacity in bytes. Below it, the reserve would leave no space for blocks. */

@@ -7,11 +7,10 @@ import { randomBytes } from 'node:crypto'
 import type { BigIntStats } from 'node:fs'
 import { open, stat, statfs } from 'node:fs/promises'
 import { join } from 'node:path'
-import { renameWithRetry } from '@cairn/blocks/node'
+import { renameWithRetry, syncDirectory } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { isErrno, storeError } from './disk-errors.ts'
 import { IDENTITY_NAME, NONCE_BYTES } from './format.ts'
-import { syncDirectory } from './sync-directory.ts'
 
 /** The newest format that this version reads and writes. */
 export const FORMAT = 2

@@ -10,7 +10,6 @@ import * as assert from 'uvu/assert'
 import { Catalog } from '../../src/catalog/catalog.ts'
 import { RUN_ROWS } from '../../src/catalog/index-scans.ts'
 import { type SlotSummary, SPENT_LEAST, type Store } from '../../src/contract/store.ts'
-import { memoryStore } from '../../src/memory/memory.ts'
 import { createStoreCounters, type StoreCounters } from '../../src/segments/counters.ts'
 import {
   MIRRORS,
@@ -25,6 +24,7 @@ import {
 import { follow, withRig } from '../disks/rig.ts'
 import { inScratch, withStore } from '../scratch.ts'
 import { editIndex, headsIn, keyIn, sumsOf } from '../slots.ts'
+import { memoryStore } from '../support/memory-store.ts'
 
 const SUM = { scheme: 'sum', secret: 'first' } as const
 const test = suite('slot index')

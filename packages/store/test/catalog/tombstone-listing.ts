@@ -3,7 +3,7 @@ import { slotOf } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { SPENT_LEAST } from '../../src/contract/store.ts'
-import { rebuildStore } from '../../src/open.ts'
+import { openStore } from '../../src/open.ts'
 import { createStoreCounters } from '../../src/segments/counters.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
 import { CAPACITY_BYTES, inScratch, withStore } from '../scratch.ts'
@@ -98,7 +98,7 @@ tombstoned('a rebuild resurrects neither dropped tombstones nor the claims they 
       await store.collect([{ key: gone.key, claims: OVER }])
       await store.forget([gone, held].map(({ key }) => ({ key, claims: OVER })))
     })
-    await rebuildStore({ directory, capacity: CAPACITY_BYTES })
+    await (await openStore({ directory, capacity: CAPACITY_BYTES, rebuild: true })).close()
     await withStore({ directory }, async (store) => {
       assert.is(await store.known(gone.key), undefined)
       assert.equal((await store.stat(held.key))?.claims, [sampleClaim('01')])
@@ -141,7 +141,7 @@ tombstoned('garbage collection writes little, and rewrites no claim', () =>
       await store.collect(returned.map(({ key }) => ({ key, claims })))
       assert.is(store.usage().blocks, 0)
     })
-    await rebuildStore({ directory, capacity: CAPACITY_BYTES })
+    await (await openStore({ directory, capacity: CAPACITY_BYTES, rebuild: true })).close()
     await withStore({ directory }, async (store) => {
       assert.is(store.usage().blocks, 0)
       for (const { key } of [...gone, ...returned]) {

@@ -1,7 +1,6 @@
 /**
  * The conformance suite for `Store` implementations: `for (const [name, check] of storeContract(open))
- * test(name, check)`. It uses no test framework, so other stores can run it under their own. The package
- * ships it as `@cairn/store/contract`, compiled by the tsconfig.json in this directory.
+ * test(name, check)`. Tests of other packages import its samples as `@cairn/store/contract`.
  */
 import type { BlockKey } from '@cairn/core'
 import { blockChecks } from './block-checks.ts'

@@ -2,8 +2,8 @@ import { PART_BYTES_MAX } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { CLAIMANT_BYTES_MAX, CLAIMS_PER_BLOCK_MAX, PROOF_BYTES_MAX } from '../../src/contract/store.ts'
-import { memoryStore } from '../../src/memory/memory.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
+import { memoryStore } from '../support/memory-store.ts'
 
 const limits = suite('limits')
 

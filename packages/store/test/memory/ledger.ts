@@ -1,7 +1,8 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { claimsBytes, Ledger, unite } from '../../src/memory/ledger.ts'
+import { unite } from '../../src/contract/claims.ts'
 import { sampleBlock, sampleClaim } from '../conformance/samples.ts'
+import { claimsBytes, Ledger } from '../support/ledger.ts'
 
 const ledger = suite('Ledger')
 

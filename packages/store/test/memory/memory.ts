@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
-import { memoryStore } from '../../src/memory/memory.ts'
 import { storeContract } from '../conformance/contract.ts'
+import { memoryStore } from '../support/memory-store.ts'
 
 const memory = suite('memoryStore')
 

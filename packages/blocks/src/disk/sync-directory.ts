@@ -1,12 +1,14 @@
 /** Directory fsync: makes creates, renames and removals durable, on systems that need it. */
 import { open } from 'node:fs/promises'
-import { isErrno } from './disk-errors.ts'
+import { hasCode } from './error.ts'
 
 /**
- * Windows cannot flush a directory (EPERM), and NTFS journals its entries. Some network file systems lack the
- * call (EINVAL, ENOTSUP), and commit entries before they reply.
+ * Some network file systems lack the call (EINVAL, ENOTSUP), and commit before they reply. Windows flushes
+ * only a file that is open for writing (EPERM), and NTFS journals its directories.
  */
 const UNSUPPORTED_CODES = ['EINVAL', 'ENOTSUP', ...(process.platform === 'win32' ? ['EPERM', 'EISDIR'] : [])]
+
+export const isSyncUnsupported = (cause: unknown): boolean => hasCode(cause, UNSUPPORTED_CODES)
 
 type Open = (path: string, flags: 'r') => Promise<{ sync(): Promise<void>; close(): Promise<void> }>
 
@@ -15,7 +17,7 @@ export async function syncDirectory(directory: string, openDirectory: Open = ope
   try {
     await handle.sync()
   } catch (cause) {
-    if (!UNSUPPORTED_CODES.some((code) => isErrno(cause, code))) throw cause
+    if (!isSyncUnsupported(cause)) throw cause
   } finally {
     await handle.close()
   }

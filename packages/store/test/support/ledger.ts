@@ -13,10 +13,10 @@ import {
   sharedClaims,
   slotOf
 } from '@cairn/core'
-import { SlotChanges } from '../catalog/slot-changes.ts'
-import { countedUnder, type Fingerprinted, slotDigest, UNCLAIMED_N } from '../catalog/slot-digest.ts'
-import { Unclaimed } from '../catalog/unclaimed-counts.ts'
-import { checkClaims, claimsCodec, mergeClaims, newClaims, replicasOf } from '../contract/claims.ts'
+import { SlotChanges } from '../../src/catalog/slot-changes.ts'
+import { countedUnder, type Fingerprinted, slotDigest, UNCLAIMED_N } from '../../src/catalog/slot-digest.ts'
+import { Unclaimed } from '../../src/catalog/unclaimed-counts.ts'
+import { claimsCodec, mergeClaims, newClaims, replicasOf, unite } from '../../src/contract/claims.ts'
 import {
   type BlockStat,
   type Entry,
@@ -28,8 +28,8 @@ import {
   type UnclaimedOptions,
   type UnclaimedPage,
   type UnclaimedTotal
-} from '../contract/store.ts'
-import { verifyBytes } from '../segments/verify.ts'
+} from '../../src/contract/store.ts'
+import { verifyBytes } from '../../src/segments/verify.ts'
 
 /** The effect of one entry. */
 export interface Change {
@@ -241,23 +241,6 @@ export class Ledger {
       digest.add(this.#fingerprinted(key))
     return digest.summaries()
   }
-}
-
-/** Merges entries by key: the first bytes given, and all claims. */
-export function unite(entries: readonly Entry[]): Entry[] {
-  const united = new Map<BlockKey, Entry>()
-  for (const entry of entries) {
-    checkClaims(entry.claims)
-    const known: Entry | undefined = united.get(entry.key)
-    if (known === undefined) {
-      united.set(entry.key, entry)
-      continue
-    }
-    // the first bytes are kept
-    const claims = [...known.claims, ...entry.claims]
-    united.set(entry.key, { ...(known.bytes === undefined ? entry : known), claims })
-  }
-  return [...united.values()]
 }
 
 /** Encoded size of the claims. */

@@ -1,7 +1,7 @@
 /** Directory sync: disk failures are reported, but a file system that lacks the call is not a failure. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { syncDirectory } from '../../src/segments/sync-directory.ts'
+import { syncDirectory } from '../../src/disk/sync-directory.ts'
 
 const syncing = suite('sync directory')
 

@@ -1,5 +1,5 @@
 /**
- * The in-memory `Store`, for tests and ephemeral nodes. It meets the same contract as the disk store, except
+ * The in-memory `Store`, for tests. It meets the same contract as the disk store, except
  * for durability.
  */
 import {
@@ -13,7 +13,7 @@ import {
   sharedClaims,
   slotOfRange
 } from '@cairn/core'
-import { toStoredForm } from '../blocks/stored-form.ts'
+import { toStoredForm } from '../../src/blocks/stored-form.ts'
 import type {
   BlockHead,
   BlockStat,
@@ -22,9 +22,9 @@ import type {
   ListOptions,
   Store,
   StoreOptions
-} from '../contract/store.ts'
-import { fullError } from '../segments/disk-errors.ts'
-import { matches } from '../segments/verify.ts'
+} from '../../src/contract/store.ts'
+import { fullError } from '../../src/segments/disk-errors.ts'
+import { matches } from '../../src/segments/verify.ts'
 import { claimsBytes, Ledger } from './ledger.ts'
 
 interface Memory {
