@@ -4,7 +4,7 @@
 import { mkdir, readFile, rename, symlink, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import { createScheduler, planRestore } from '@cairn/backup'
+import { createBackups, createScheduler } from '@cairn/backup'
 import { createClient } from '@cairn/client'
 import { LOCAL_ROUTES, type StoredBackup } from '@cairn/gateway/local'
 import { test } from 'uvu'
@@ -134,10 +134,9 @@ test('a restore neither writes into the data directory nor overwrites unasked', 
 
     // A comparison that is cut short must lead to the question too.
     const host = await openHost({ home, node: [scope.url] })
-    const reporter = { info() {}, warn() {}, emit() {}, showsProgress: false }
-    const context = { ...host, signal: new AbortController().signal, reporter }
-    const compare = async (limitMs: number) =>
-      (await planRestore(context, { name: 'docs', state, path: [] }, { folder, leaf: 'tree' }, limitMs))
+    const place = { folder, leaf: 'tree', wasStopped: () => false }
+    const compare = async (compareMs: number) =>
+      (await createBackups(host).prepareRestore({ name: 'docs', state, path: [] }, { ...place, compareMs }))
         .conflicts
     assert.is(await compare(120_000), undefined)
     assert.equal(await compare(0), { paths: [], hasMore: true, freeLeaf: 'tree (restored)' })

@@ -103,7 +103,6 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
   ],
   backup: [
     'api',
-    'progress',
     'policy',
     'caches',
     'files',

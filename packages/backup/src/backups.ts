@@ -1,66 +1,115 @@
-/** The public API. Each call gets a context of its own, with its signal and its listener. */
+/** The tasks of backups: the calls of programs, the subcommands of `cairn backup`, and the web UI's. */
 
-import type { BackupHost, Context } from './api/context.ts'
+import { type BackupHost, type Context, contextOf, type OptionalCall } from './api/context.ts'
 import type { CallOptions } from './api/events.ts'
-import type { BackupOptions, RestoreOptions } from './api/options.ts'
-import type { BackupResult, RestoreResult, StateInfo } from './api/results.ts'
-import { restore } from './restore/restore.ts'
-import { listStates } from './run/listing.ts'
-import { backUp } from './run/run.ts'
+import type { RestoreOptions } from './api/options.ts'
+import type { StateInfo } from './api/results.ts'
+import { diffStates } from './inspect/diff.ts'
+import { listVersions } from './inspect/versions.ts'
+import {
+  defaultDestination,
+  prepareRestore,
+  type RestoreRequest,
+  type Source
+} from './restore/destination.ts'
+import { restoreChanges } from './restore/dry-run.ts'
+import { type Disk, type DiskRestoreOptions, findOnDisk, restoreFromDisk } from './restore/from-disk.ts'
+import { type RestoreHooks, restore } from './restore/restore.ts'
+import { isLatestSafe, restoreSample } from './run/checks.ts'
+import { dryRun } from './run/dry-run.ts'
+import { listAllStates, listBackups, listStates, listStored } from './run/listing.ts'
+import type { RunOptions } from './run/plan.ts'
+import { publish } from './run/publish.ts'
+import { type RedateHooks, redate } from './run/redate.ts'
+import { type RemovalOptions, removeBackup } from './run/removal.ts'
+import { type RewriteOptions, rewrite } from './run/rewrite.ts'
+import { backUp, type RunHooks } from './run/run.ts'
+import { findFiles } from './run/search.ts'
+import { changeSchedule, removeSchedule, type ScheduleChange } from './schedules/changes.ts'
+import { removedLockedStates, restoreRemovedStates, type StateHooks } from './states/locks.ts'
+import { checkedEstimate, exclusionsOf, type PlannedRun } from './states/next-run.ts'
+import { remainsOfBackup } from './states/partial.ts'
 import { allBackups } from './states/states.ts'
+import type { Change } from './states/tree-diff.ts'
 
-export interface Backups {
-  /**
-   * Saves a state of these folders or files, and then removes the states that have expired. It rejects only
-   * if no state was saved, or if it is cancelled.
-   */
-  run(paths: string | readonly string[], options: BackupOptions & CallOptions): Promise<BackupResult>
-  /** @param source `NAME`, `NAME@TIME` or a title, optionally followed by `/PATH` */
-  restore(source: string, options: RestoreOptions & CallOptions): Promise<RestoreResult>
-  /** The names of the backups that have a state, sorted. */
-  names(options?: CallOptions): Promise<string[]>
-  /** The states of one backup, newest first. */
-  states(name: string, options?: CallOptions): Promise<StateInfo[]>
-}
+export type BackupTasks = ReturnType<typeof createBackups>
 
-export function createBackups(host: BackupHost): Backups {
+export function createBackups(host: BackupHost) {
+  const context = contextOf(host)
+  const { client, signal } = context
   return {
-    run: (paths, { signal, onEvent, ...options }) =>
-      call(host, { signal, onEvent }, (context) => backUp(context, [paths].flat(), options)),
-    restore: (source, { signal, onEvent, ...options }) =>
-      call(host, { signal, onEvent }, (context) => restore(context, source, options)),
-    names: (options = {}) =>
-      call(host, options, async ({ client, signal }) =>
+    // `Backups`, with hooks for a terminal
+    run: (
+      paths: string | readonly string[],
+      { signal, onEvent, ...options }: RunOptions & CallOptions,
+      hooks?: RunHooks
+    ) => call(host, { signal, onEvent }, (one) => backUp(one, [paths].flat(), options, hooks)),
+    restore: (
+      source: string,
+      { signal, onEvent, ...options }: RestoreOptions & CallOptions,
+      hooks?: RestoreHooks
+    ) => call(host, { signal, onEvent }, (one) => restore(one, source, options, hooks)),
+    names: (options: CallOptions = {}) =>
+      call(host, options, async ({ signal }) =>
         [...(await allBackups(await client(), signal)).keys()].sort()
       ),
-    states: (name, options = {}) =>
-      call(host, options, async (context) =>
-        (await listStates(context, name)).states.map(({ name: title, root, atMs, bytes, ...state }) => {
+    states: (name: string, options: CallOptions = {}): Promise<StateInfo[]> =>
+      call(host, options, async (one) =>
+        (await listStates(one, name)).states.map(({ name: title, root, atMs, bytes, ...state }) => {
           return { title, root, atMs, bytes, isIncomplete: state.incomplete, isLost: state.lost }
         })
-      )
+      ),
+
+    // Reading
+    dryRun: (paths: readonly string[], options: RunOptions, onChange: (change: Change) => void) =>
+      dryRun(context, paths, options, onChange),
+    dryRestore: (source: string, options: RestoreOptions) => restoreChanges(context, source, options),
+    list: () => listBackups(context),
+    history: (name: string) => listAllStates(context, name),
+    versions: (path: string) => listVersions(context, path),
+    find: (pattern: string, name: string | undefined) => findFiles(context, pattern, name),
+    diff: (first: string, second: string | undefined) => diffStates(context, first, second),
+    removedStates: async () => removedLockedStates(await client(), signal),
+    remains: async (name: string) => remainsOfBackup(await client(), name, signal),
+
+    // Changing
+    rewrite: (name: string, options: RewriteOptions) => rewrite(context, name, options),
+    remove: (name: string, options: RemovalOptions) => removeBackup(context, name, options),
+    bringBack: (name: string, hooks?: StateHooks) => restoreRemovedStates(context, name, hooks),
+    redate: (name: string, hooks: RedateHooks) => redate(context, name, hooks),
+    schedule: (name: string, change: ScheduleChange) => changeSchedule(context, name, change),
+    unschedule: (name: string) => removeSchedule(host.home, name),
+
+    // The jobs of the scheduler
+    publish: (name: string) => publish(context, name),
+    isLatestSafe: (name: string) => isLatestSafe(context, name),
+    testRestore: (name: string) => restoreSample(context, name),
+
+    // Without a node
+    findOnDisk: (disk: Disk) => findOnDisk(context, disk),
+    restoreFromDisk: (disk: Disk, source: string, options: DiskRestoreOptions) =>
+      restoreFromDisk(context, disk, source, options),
+
+    // The web UI
+    cards: () => listStored(context),
+    estimate: (plan: PlannedRun) => checkedEstimate(context, plan),
+    exclusions: (name: string, folders: readonly string[]) => exclusionsOf(context, name, folders),
+    destination: (source: Source) => defaultDestination(context, source),
+    prepareRestore: (source: Source, request: RestoreRequest) => prepareRestore(context, source, request)
   }
 }
 
 async function call<T>(
   host: BackupHost,
-  {
-    signal = new AbortController().signal,
-    onEvent
-  }: { [K in keyof CallOptions]: CallOptions[K] | undefined },
+  options: OptionalCall,
   work: (context: Context) => Promise<T>
 ): Promise<T> {
-  const reporter: Context['reporter'] = {
-    info: (message) => onEvent?.({ type: 'info', message }),
-    warn: (message) => onEvent?.({ type: 'warning', message }),
-    emit: (event) => onEvent?.(event),
-    showsProgress: onEvent !== undefined
-  }
-  signal.throwIfAborted()
+  const context = contextOf(host, options)
+  context.signal.throwIfAborted()
   try {
-    return await work({ ...host, signal, reporter })
+    return await work(context)
   } catch (error) {
-    signal.throwIfAborted() // the failures of a cancelled call are its consequences
+    context.signal.throwIfAborted() // the failures of a cancelled call are its consequences
     throw error
   }
 }

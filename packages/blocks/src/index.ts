@@ -107,6 +107,7 @@ export {
 export { type Activity, FOLD_KEY, IDLE_MS, paceCommit } from './bucket/write-pace.ts'
 export type { Attributes } from './dag/attributes.ts'
 export * from './dag/cid.ts'
+export { parseDagPath } from './dag/dag-path.ts'
 export type { Link } from './dag/dag-pb.ts'
 export { idOfCid, textOfCid } from './dag/default-cid.ts'
 export { depthFirst, READ_AHEAD_BLOCKS } from './dag/depth-first.ts'

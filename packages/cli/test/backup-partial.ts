@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, readFile, rm, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BackupEvent, type BackupOptions, backUp } from '@cairn/backup'
+import { type BackupEvent, type BackupOptions, createBackups } from '@cairn/backup'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openHost } from '../src/session/host.ts'
@@ -36,12 +36,12 @@ async function run({ folder, url, node }: Scope, { passMs, stopsAt, ...options }
   try {
     const host = await openHost({ home: join(folder, 'home'), node: [url] })
     const reporter = { info() {}, warn() {}, emit, showsProgress: false }
-    const context = { ...host, reporter, signal: controller.signal }
-    const result = await backUp(context, [join(folder, 'in')], { name: 'b', ...options }, { passMs }).catch(
-      (error: unknown) => {
+    const backups = createBackups({ ...host, reporter, signal: controller.signal })
+    const result = await backups
+      .run(join(folder, 'in'), { name: 'b', ...options }, { passMs })
+      .catch((error: unknown) => {
         if (!controller.signal.aborted) throw error
-      }
-    )
+      })
     return { result, partials }
   } finally {
     delete process.env.CAIRN_TOKEN

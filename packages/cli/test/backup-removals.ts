@@ -2,7 +2,7 @@
 // limit: 300 s
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type BackupEvent, backUp, rewrite } from '@cairn/backup'
+import { type BackupEvent, type BackupHost, createBackups } from '@cairn/backup'
 import { type Client, createClient } from '@cairn/client'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -10,16 +10,13 @@ import { openHost } from '../src/session/host.ts'
 import { inScope, type Scope } from './support/scope.ts'
 import { titleAt } from './support/titles.ts'
 
-type Context = Parameters<typeof rewrite>[0]
-
 const STOP = new Error('stopped')
 
-async function withContext<T>(scope: Scope, use: (context: Context) => Promise<T>): Promise<T> {
+async function withHost<T>(scope: Scope, use: (host: BackupHost) => Promise<T>): Promise<T> {
   process.env.CAIRN_TOKEN = scope.node.token
   try {
     const host = await openHost({ home: join(scope.folder, 'home'), node: [scope.url] })
-    const reporter = { info() {}, warn() {}, emit() {}, showsProgress: false }
-    return await use({ ...host, reporter, signal: new AbortController().signal })
+    return await use(host)
   } finally {
     delete process.env.CAIRN_TOKEN
   }
@@ -46,11 +43,11 @@ async function saveSome(scope: Scope, files: Record<string, string>, count: numb
   const emit = ({ type }: BackupEvent): void => {
     if (type === 'partial' && ++partials === count) controller.abort(STOP)
   }
-  await withContext(scope, async (context) => {
-    const stopping = { ...context, reporter: { ...context.reporter, emit }, signal: controller.signal }
-    await backUp(stopping, [path], { name: 'b', encrypt }, { passMs: 0 }).catch((error) =>
-      assert.is(error, STOP)
-    )
+  await withHost(scope, async (host) => {
+    const options = { name: 'b', encrypt, onEvent: emit, signal: controller.signal }
+    await createBackups(host)
+      .run(path, options, { passMs: 0 })
+      .catch((error) => assert.is(error, STOP))
   })
 }
 
@@ -78,8 +75,8 @@ function killedAfter(client: Client, updates: number): Client {
 
 /** Returns whether the rewrite has finished. */
 function rewriteUntil(scope: Scope, name: string, updates: number): Promise<boolean> {
-  return withContext(scope, async (context) => {
-    const client = killedAfter(await context.client(), updates)
+  return withHost(scope, async (host) => {
+    const client = killedAfter(await host.client(), updates)
     const options = {
       exclude: ['/secret'],
       isDryRun: false,
@@ -88,7 +85,7 @@ function rewriteUntil(scope: Scope, name: string, updates: number): Promise<bool
       async confirm() {}
     }
     try {
-      await rewrite({ ...context, client: async () => client }, name, options)
+      await createBackups({ ...host, client: async () => client }).rewrite(name, options)
       return true
     } catch (error) {
       assert.is(error, STOP)

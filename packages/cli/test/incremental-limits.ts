@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { fileURLToPath } from 'node:url'
-import { preparePut, type UploadOptions } from '@cairn/backup'
+import { createContent, type UploadOptions } from '@cairn/backup'
 import { Command } from 'commander'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -23,7 +23,7 @@ async function put({ folder, url, node }: Scope, encrypt: boolean, max: Limits) 
   const options: UploadOptions = { name: 'tree', ack: 'all', encrypt, limits: max }
   let root = ''
   const action = act(program, async (session) => {
-    const upload = await preparePut(session, FOLDER)
+    const upload = await createContent(session).preparePut(FOLDER)
     const { result } = await upload(options)
     root = `${result.cid}`
   })

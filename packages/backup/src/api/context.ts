@@ -1,6 +1,6 @@
 /** What the package needs from the program that uses it. */
 import type { Client, Link } from '@cairn/client'
-import type { BackupEvent } from './events.ts'
+import type { BackupEvent, CallOptions } from './events.ts'
 
 /** A data directory, with its keys and its nodes. */
 export interface BackupHost {
@@ -22,6 +22,12 @@ export interface BackupHost {
   signingKeyIds(): Promise<string[]>
   /** Whether a node runs in the data directory, now or at times. Only that can update a name later. */
   hasNode(): Promise<boolean>
+  /** Cancels every call that has no signal of its own. */
+  readonly signal?: AbortSignal
+  /** Receives the messages and events of every call. */
+  readonly reporter?: Reporter
+  /** Called before a new backup would be stored unencrypted. Resolves with whether to encrypt it. */
+  offerEncryption?(): Promise<boolean>
 }
 
 export interface Reporter {
@@ -36,6 +42,28 @@ export interface Reporter {
 export interface Context extends BackupHost {
   readonly signal: AbortSignal
   readonly reporter: Reporter
-  /** Called before a new backup would be stored unencrypted. Resolves with whether to encrypt it. */
-  offerEncryption?(): Promise<boolean>
 }
+
+export function contextOf(
+  host: BackupHost,
+  { signal = host.signal ?? new AbortController().signal, onEvent }: OptionalCall = {}
+): Context {
+  const reporter: Reporter = {
+    info(message) {
+      host.reporter?.info(message)
+      onEvent?.({ type: 'info', message })
+    },
+    warn(message) {
+      host.reporter?.warn(message)
+      onEvent?.({ type: 'warning', message })
+    },
+    emit(event) {
+      host.reporter?.emit(event)
+      onEvent?.(event)
+    },
+    showsProgress: host.reporter?.showsProgress ?? onEvent !== undefined
+  }
+  return { ...host, signal, reporter }
+}
+
+export type OptionalCall = { [K in keyof CallOptions]: CallOptions[K] | undefined }

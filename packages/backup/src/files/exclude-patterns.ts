@@ -5,7 +5,7 @@
 import { existsSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve, sep } from 'node:path'
-import { pathBelow } from './sources.ts'
+import { pathBelow } from '@cairn/blocks/node'
 
 export const segmentsOf = (path: string): string[] =>
   resolve(path).normalize('NFC').replace(/\/$/, '').split(sep)

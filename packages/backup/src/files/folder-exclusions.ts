@@ -5,6 +5,7 @@
  * which starts with the folder's absolute path.
  */
 import { existsSync } from 'node:fs'
+import { pathBelow } from '@cairn/blocks/node'
 import {
   belowNamedFolder,
   gitignoreLine,
@@ -14,7 +15,6 @@ import {
   splitNegation,
   startsIn
 } from './exclude-patterns.ts'
-import { pathBelow } from './sources.ts'
 
 type Folders = readonly string[]
 /** The new path of each folder that has moved. */

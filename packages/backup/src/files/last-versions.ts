@@ -6,13 +6,14 @@
 import { join } from 'node:path'
 import type { GetBlock, TreeEntry } from '@cairn/blocks'
 import type { Ignores, WalkPathOptions } from '@cairn/blocks/fs'
+import { pathBelow } from '@cairn/blocks/node'
 import { CairnError, grouped, safe } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 import { earlierTree, type Reuse, type Versions } from './earlier-tree.ts'
 import type { SystemMounts } from './mount-tables.ts'
 import { type Identify, type ListedDirectory, type Mount, trackMounts } from './mounts.ts'
 import { type InheritedEntry, METADATA_FILE } from './posix-metadata.ts'
-import { pathBelow, type Sources, walkSources } from './sources.ts'
+import { type Sources, walkSources } from './sources.ts'
 
 type Path = readonly string[]
 

@@ -4,7 +4,8 @@
  */
 import { readdir, readFile, realpath, stat } from 'node:fs/promises'
 import { posix } from 'node:path'
-import { pathBelow, type Sources } from './sources.ts'
+import { pathBelow } from '@cairn/blocks/node'
+import type { Sources } from './sources.ts'
 
 /** Mount points below the paths of a backup, as paths of its tree, joined by slashes. */
 export interface SystemMounts {

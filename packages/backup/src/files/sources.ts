@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises'
 import { isAbsolute, join, relative, resolve, sep } from 'node:path'
 import type { TreeEntry } from '@cairn/blocks'
 import { type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
+import { pathBelow } from '@cairn/blocks/node'
 import { CairnError, safe } from '@cairn/core'
 
 export interface Sources {
@@ -42,13 +43,6 @@ export function commonParent([first = '.', ...others]: readonly string[]): strin
   for (const path of others)
     while (pathBelow(root, path) === undefined && root !== resolve(root, '..')) root = resolve(root, '..')
   return root
-}
-
-/** The names that lead from `root` to `path`. Undefined if the path lies outside. */
-export function pathBelow(root: string, path: string): string[] | undefined {
-  const below = relative(root, path)
-  const names = below === '' ? [] : below.split(sep)
-  return names[0] === '..' || isAbsolute(below) ? undefined : names
 }
 
 const refusal = (message: string) =>

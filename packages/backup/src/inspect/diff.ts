@@ -1,5 +1,7 @@
 /** The files that differ between two states of a backup, or two versions of a name. */
-import { CairnError } from '@cairn/core'
+import type { RefState } from '@cairn/client'
+import { splitOwner } from '@cairn/client/internal'
+import { CairnError, lastEdit, operand } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { blocksOf, find } from '../states/dag.ts'
@@ -19,21 +21,33 @@ export async function* diffStates(
   yield* diffPaths(context, from, to)
 }
 
-/**
- * Compares a version with another, or with the current one.
- * @param previousRootOf gives the version with which a name alone is compared
- */
+/** Compares a version with another, or with the current one. A name alone shows its last edit. */
 export async function* diffVersions(
   context: Context,
   first: string,
-  second: string | undefined,
-  previousRootOf: (name: string) => Promise<string>
+  second: string | undefined
 ): AsyncGenerator<Change, void> {
   const state = await resolveState(first, await context.client(), context.signal)
   const dated = state === first ? undefined : parseNameAtState(first)
   const name = dated === undefined ? first.replace(/@\d+$/, '') : dated.name + dated.path
-  const from = first === name && second === undefined ? await previousRootOf(name) : state
+  const from = first === name && second === undefined ? await rootBeforeEdit(context, name) : state
   yield* diffPaths(context, from, second ?? name)
+}
+
+/** Background work and changes of voters or terms are updates, not edits. */
+export function stateBeforeEdit(now: RefState): RefState['history'][0] | undefined {
+  const { sequence } = lastEdit(now)
+  return now.history.find((past) => past.sequence < sequence && `${past.root}` !== `${now.root}`)
+}
+
+async function rootBeforeEdit({ client, signal }: Context, typed: string): Promise<string> {
+  const { name, ...whose } = splitOwner(typed)
+  const now = await (await client()).refs.get(name, { ...whose, signal })
+  const root = stateBeforeEdit(now)?.root
+  if (root !== undefined) return root.toString()
+  throw new CairnError('NOT_FOUND', `${now.name} has no earlier state`, {
+    hint: `cairn ref log ${operand(now.name)}`
+  })
 }
 
 async function* diffPaths(context: Context, from: string, to: string): AsyncGenerator<Change, void> {

@@ -3,7 +3,10 @@ import { posix } from 'node:path'
 import { isDamagedFile, keptAs, type UnreadablePart, walk } from '@cairn/blocks'
 import type { Client, DagStatus } from '@cairn/client'
 import { CairnError, isUnreadable } from '@cairn/core'
+import type { Context } from '../api/context.ts'
+import { describePart } from '../restore/unreadable-parts.ts'
 import { blocksOf, find } from '../states/dag.ts'
+import { resolveState } from '../states/states.ts'
 
 /** Paths that one listing has. */
 const PATHS_MAX = 1_000
@@ -23,8 +26,29 @@ export interface LostFiles {
   incomplete?: string
 }
 
+/** The paths from the top of the name, and phrases for the parts whose paths are unknown. */
+export function lostPaths({ title, paths, unlisted = [] }: LostFiles): string[] {
+  const fullPath = (path: string) => (path === '' ? title : `${title.replace(/\/$/, '')}/${path}`)
+  return [
+    ...paths.map((path) => (path === '.' ? `all of ${title}` : fullPath(path))),
+    ...unlisted.map((part) => describePart({ ...part, path: fullPath(part.path) }))
+  ]
+}
+
+/** The status of a name, a state or a CID, and its lost files if some of it remains. */
+export async function statusWithLostFiles(
+  context: Context,
+  text: string
+): Promise<{ dag: DagStatus; lost?: LostFiles }> {
+  const { signal } = context
+  const client = await context.client()
+  const dag = await client.status(await resolveState(text, client, signal), { signal })
+  const isPartlyLost = dag.verdict === 'lost' && dag.holders.length > 0
+  return isPartlyLost ? { dag, lost: await lostFilesOf(client, text, dag, signal) } : { dag }
+}
+
 /** Searches the tree whose status this is. */
-export async function lostFilesOf(
+async function lostFilesOf(
   client: Client,
   title: string,
   status: DagStatus,

@@ -2,6 +2,7 @@
 import type { GetBlock } from '@cairn/blocks'
 import type { Context } from '../api/context.ts'
 import { resolveSource } from '../restore/source.ts'
+import { warnOfState } from '../restore/state-warnings.ts'
 import { blocksOf, type Found, find, withRoot } from '../states/dag.ts'
 
 export interface OpenedPath extends Found {
@@ -9,6 +10,8 @@ export interface OpenedPath extends Found {
   what: string
   /** Decrypts, and fails with DATA_LOST for a block that is known to be lost. */
   getBlock: GetBlock
+  /** For after the content has been written: warns if its state is incomplete, or not the latest. */
+  warnOfState(): Promise<void>
 }
 
 /** @param text a name, a state or a CID, each with a path, or a share link */
@@ -16,5 +19,6 @@ export async function openPath(context: Context, text: string): Promise<OpenedPa
   const { signal } = context
   const { client, what } = await resolveSource(context, text)
   const found = await find(what, client, signal)
-  return { ...found, what, getBlock: withRoot(found.cid, blocksOf(client, signal, what)) }
+  const getBlock = withRoot(found.cid, blocksOf(client, signal, what))
+  return { ...found, what, getBlock, warnOfState: () => warnOfState(context, text) }
 }

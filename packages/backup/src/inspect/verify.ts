@@ -7,7 +7,7 @@ import { describePart } from '../restore/unreadable-parts.ts'
 import { coverageOf, uncoveredEntries } from '../states/coverage.ts'
 import { blocksOf, type Found, find } from '../states/dag.ts'
 
-interface VerifyOptions extends Pick<CompareOptions, 'onFile'> {
+export interface VerifyOptions extends Pick<CompareOptions, 'onFile'> {
   /** Whether hidden files that are only on disk count. By default they do if the backup includes them. */
   hidden: boolean | undefined
   onDifference(difference: Difference): void

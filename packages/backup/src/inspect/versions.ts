@@ -1,11 +1,11 @@
 /** The versions of one file, in all states of its backup. */
 import { join } from 'node:path'
 import { stat } from '@cairn/blocks'
+import { pathBelow } from '@cairn/blocks/node'
 import { splitOwner } from '@cairn/client/internal'
 import { CairnError } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { undefinedOn } from '../api/errors.ts'
-import { pathBelow } from '../files/sources.ts'
 import { blocksOf, find } from '../states/dag.ts'
 import { descriptionIfReadable } from '../states/descriptions.ts'
 import { allBackups, type BackupState, readableAs } from '../states/states.ts'

@@ -1,11 +1,11 @@
 /** Warning for earlier states with the keys of a data directory, which Cairn versions up to 0.5.1 stored. */
 import { realpath } from 'node:fs/promises'
 import { type GetBlock, resolvePath } from '@cairn/blocks'
+import { pathBelow } from '@cairn/blocks/node'
 import type { Ref } from '@cairn/client'
 import { rootsKept } from '@cairn/client/internal'
 import { CairnError, counted, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
-import { pathBelow } from '../files/sources.ts'
 
 /** The most states that the warning lists, and the most data directories that it searches for. */
 const LISTED_MAX = 10

@@ -4,12 +4,13 @@
  */
 import { resolve } from 'node:path'
 import { type GetBlock, resolvePath } from '@cairn/blocks'
+import { pathBelow } from '@cairn/blocks/node'
 import type { Ref } from '@cairn/client'
 import { openBackupRecord } from '@cairn/client/internal'
 import { undefinedOn } from '../api/errors.ts'
 import { nodeOf } from '../files/earlier-tree.ts'
 import type { Mount } from '../files/mounts.ts'
-import { commonParent, pathBelow } from '../files/sources.ts'
+import { commonParent } from '../files/sources.ts'
 
 type Metadata = Ref['metadata']
 

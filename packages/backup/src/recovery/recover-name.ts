@@ -6,13 +6,13 @@ import { type Fallback, fallBack } from './fall-back.ts'
 import { hasLosses } from './recover-names.ts'
 import { bypassVoters, offlineVoters, onlineNodes, votersToBypass } from './voters.ts'
 
-interface RecoveredName {
+export interface RecoveredName {
   ref: Awaited<ReturnType<typeof bypassVoters>>
   damage?: Damage
   fallback?: Fallback | undefined
 }
 
-interface RecoveryOptions {
+export interface RecoveryOptions {
   discardRanges: boolean
   accept: boolean
   /** Called before anything is changed. It throws to refuse. */

@@ -4,8 +4,9 @@
  */
 import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
 import { CairnError, fromRefName } from '@cairn/core'
+import type { Context } from '../api/context.ts'
 import { undefinedOn } from '../api/errors.ts'
-import { type Fallback, fallBack } from './fall-back.ts'
+import { type Fallback, fallBack, isTopLost } from './fall-back.ts'
 import { blockedWithoutOwner, committedState, offlineVoters, onlineNodes } from './voters.ts'
 
 /** The state from which a name is recovered. */
@@ -37,16 +38,16 @@ export type RecoveryEvent =
   | { type: 'recovering'; row: RecoveryRow }
   | { type: 'searching'; position: number; count: number }
 
-export interface RecoveryHost {
+export interface NetworkRecovery extends SalvageOptions {
   /** A client without keys, which never needs a quorum to rule out an encrypted form of a name. */
   readonly client: Client
-  /** A client with the user's keys. It is requested only if there is a row. */
-  reader(): Promise<Client>
-  readonly signal: AbortSignal
+  /** The offline voters are lost for good. Otherwise the names are only listed. */
+  readonly isConfirmed: boolean
   onEvent(event: RecoveryEvent): void
 }
 
-interface Recovery extends RecoveryHost {
+interface Recovery extends Pick<NetworkRecovery, 'client' | 'onEvent'> {
+  readonly signal: AbortSignal
   readonly owners: readonly string[]
   readonly online: ReadonlySet<string>
   /** By owner and name. */
@@ -57,31 +58,42 @@ export const hasLosses = ({ blocks, objectCount }: Damage): boolean => blocks > 
 
 const idOf = ({ owner, name }: Pick<Ref, 'owner' | 'name'>): string => `${owner} ${name}`
 
-/** @param isConfirmed the offline voters are lost for good. Otherwise the names are only listed. */
+/** `unreadable` has the rows whose top folder or file is lost, without a state to fall back to. */
 export async function recoverNames(
-  host: RecoveryHost,
-  { isConfirmed, ...options }: SalvageOptions & { isConfirmed: boolean }
-): Promise<RecoveryRow[]> {
-  const { client, signal } = host
+  { signal, client: withKeys }: Context,
+  { client, onEvent, isConfirmed, ...options }: NetworkRecovery
+): Promise<{ rows: RecoveryRow[]; unreadable: Set<RecoveryRow> }> {
   const [owners, peers] = [await client.refs.owners(signal), await client.peers()]
-  const job: Recovery = { ...host, owners, online: onlineNodes(peers), rows: new Map() }
+  const job: Recovery = { client, signal, onEvent, owners, online: onlineNodes(peers), rows: new Map() }
   const lost = await withoutQuorum(job)
   for (const { name, owner } of lost)
-    if (!owners.includes(owner)) host.onEvent({ type: 'foreign-name', name, owner })
+    if (!owners.includes(owner)) onEvent({ type: 'foreign-name', name, owner })
   const names = lost.filter(({ owner }) => owners.includes(owner))
-  host.onEvent({ type: 'planned', names, peers })
+  onEvent({ type: 'planned', names, peers })
   if (isConfirmed) {
     await recoverAll(job, names)
     await salvageAll(job, options)
   } else for (const ref of names) rowOf(job, ref)
   const rows = [...job.rows.values()]
-  if (rows.length > 0) await finishRows(job, rows, options)
-  return rows
+  const unreadable = new Set<RecoveryRow>()
+  if (rows.length === 0) return { rows, unreadable }
+  const reader = { ...job, client: await withKeys() }
+  await finishRows(reader, job, rows, options)
+  for (const row of rows) {
+    // A bucket with lost ranges has a new root by now.
+    const mayLackTop = row.damage?.ranges.length === 0 && row.fallback === undefined
+    if (mayLackTop && (await isTopLost(reader, `${row.root}`))) unreadable.add(row)
+  }
+  return { rows, unreadable }
 }
 
 /** The steps that need the user's keys: the plain names, and the fallbacks to earlier states. */
-async function finishRows(keyless: Recovery, rows: readonly RecoveryRow[], options: SalvageOptions) {
-  const job = { ...keyless, client: await keyless.reader() }
+async function finishRows(
+  job: Recovery,
+  keyless: Recovery,
+  rows: readonly RecoveryRow[],
+  options: SalvageOptions
+) {
   const readable = await job.client.refs.list({ all: true, signal: job.signal })
   const plainNames = new Map(readable.flatMap(({ hiddenAs, name }) => (hiddenAs ? [[hiddenAs, name]] : [])))
   // With the keys, these spellings mean the encrypted name. Another person may have the plain one.

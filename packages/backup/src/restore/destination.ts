@@ -1,13 +1,13 @@
 /** The target of a browser's restore: its default, its parts, the files that it overwrites, and its limit. */
-import { lstat, realpath } from 'node:fs/promises'
+import { lstat, mkdir, realpath } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { basename, dirname, extname, join } from 'node:path'
-import { ifExists } from '@cairn/blocks/node'
+import { ifExists, pathBelow, syncPaths } from '@cairn/blocks/node'
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { undefinedOn } from '../api/errors.ts'
 import { withMovedFolders } from '../files/folder-exclusions.ts'
-import { commonParent, isDirectoryAt, pathBelow } from '../files/sources.ts'
+import { commonParent, isDirectoryAt } from '../files/sources.ts'
 import { pathsOf, readRecord } from '../policy/schedules.ts'
 import { find } from '../states/dag.ts'
 import { knownOriginOf } from '../states/descriptions.ts'
@@ -21,7 +21,7 @@ const CONFLICTS_MAX = 5
 const COMPARE_MS = 10_000
 
 /** A file or folder in one state of a backup. */
-interface Source {
+export interface Source {
   name: string
   /** The state's title. */
   state: string
@@ -29,7 +29,7 @@ interface Source {
 }
 
 /** An absolute folder, and the name of the restored entry in it. Without one, the folder is the target. */
-interface Destination {
+export interface Destination {
   folder: string
   leaf?: string | undefined
 }
@@ -58,7 +58,7 @@ export async function defaultDestination(context: Context, source: Source): Prom
  * The schedule of the machine that made the backup, for the folders as they lie below `target`. Undefined on
  * a machine that runs the backup itself, where the restored folders are only a copy.
  */
-export async function formerPlan(context: Context, source: Source, target: string) {
+async function formerPlan(context: Context, source: Source, target: string) {
   const { name } = source
   if ((await readRecord(context.home, 'schedule', name, context.reporter.warn)) !== undefined)
     return undefined
@@ -75,25 +75,46 @@ export async function formerPlan(context: Context, source: Source, target: strin
   return { name, paths: sources.map(restored), exclude, ...interval }
 }
 
+export interface RestoreRequest extends Destination {
+  replace?: boolean | undefined
+  /** Whether an earlier restore of this source to this target was stopped. */
+  wasStopped(target: string): boolean
+  compareMs?: number
+}
+
 /**
- * The parts of a restore, and the files that it would overwrite unless it is meant to.
+ * Returns the files that a restore would overwrite, unless it is meant to. Without such conflicts, it creates
+ * the folders above the target, and returns the parts to restore.
  * @throws CairnError BAD_REQUEST
  */
-export async function planRestore(
+export async function prepareRestore(
   context: Context,
   source: Source,
-  { replace = false, ...destination }: Destination & { replace?: boolean | undefined },
-  compareMs = COMPARE_MS
+  { folder, leaf, replace = false, wasStopped, compareMs = COMPARE_MS }: RestoreRequest
 ) {
-  const target = join(destination.folder, destination.leaf ?? '')
+  const target = join(folder, leaf ?? '')
   const parts = await partsOf(context, source, target)
   for (const part of parts) await checkOutsideHome(context, part)
   const mayConflict = !replace && (await ifExists(lstat(target))) !== undefined
   const conflicts = mayConflict ? await conflictsOf(context, parts, compareMs) : undefined
-  if (conflicts === undefined) return { target, parts }
-  const leaf = destination.leaf ?? lastName(source.name) ?? 'backup'
-  const freeLeaf = await unusedName(destination.folder, leaf, await isDirectoryAt(target))
-  return { target, parts, conflicts: { ...conflicts, freeLeaf } }
+  // A stopped restore has left more files than can be compared in time. It overwrites none unasked.
+  if (conflicts !== undefined && (conflicts.paths.length > 0 || !wasStopped(target))) {
+    const taken = leaf ?? lastName(source.name) ?? 'backup'
+    const freeLeaf = await unusedName(folder, taken, await isDirectoryAt(target))
+    return { conflicts: { ...conflicts, freeLeaf } }
+  }
+  const former = source.path.length === 0 ? await formerPlan(context, source, target) : undefined
+  context.signal.throwIfAborted()
+  for (const part of parts) await makeFolders(dirname(part.target))
+  return { target, parts, formerPlan: former }
+}
+
+/** Durably, because the restore syncs only from its target's parent down. */
+async function makeFolders(path: string): Promise<void> {
+  const first = await mkdir(path, { recursive: true })
+  if (first === undefined) return
+  const names = pathBelow(dirname(first), path) ?? []
+  await syncPaths(names.map((_, depth) => join(dirname(first), ...names.slice(0, depth))))
 }
 
 /** What one `cairn restore` writes: the state with a path, and the place for it. */

@@ -5,13 +5,12 @@ import { dirname, resolve } from 'node:path'
 import { folderOf, type GetBlock, stat } from '@cairn/blocks'
 import { type WriteProgress, type Written, writeTree } from '@cairn/blocks/fs'
 import type { Client } from '@cairn/client'
-import { CairnError, quoted, sleepingBlockOf } from '@cairn/core'
+import { CairnError, quoted, rateWindow, sleepingBlockOf } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import type { RestoreOptions } from '../api/options.ts'
 import type { RestoreResult } from '../api/results.ts'
 import { metadataRestore } from '../files/apply-metadata.ts'
 import { isDirectoryAt } from '../files/sources.ts'
-import { meter } from '../progress/meter.ts'
 import { coverageOf } from '../states/coverage.ts'
 import { blocksOf, find, withRetainedNodes, withRoot } from '../states/dag.ts'
 import { checkFiles } from './check.ts'
@@ -201,7 +200,7 @@ export async function targetOf(output: string | undefined, name: string, type: s
 }
 
 export function progressOf({ reporter }: Context, total: number): (progress: WriteProgress) => void {
-  const speed = meter()
+  const speed = rateWindow()
   let done = 0
   let resumed = 0
   return ({ bytes, kept }) => {

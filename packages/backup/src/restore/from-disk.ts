@@ -14,6 +14,7 @@ import {
   keyOf,
   linksOf,
   parseCid,
+  parseDagPath,
   readDirectory,
   readNode,
   resolvePath,
@@ -25,7 +26,6 @@ import type { Context } from '../api/context.ts'
 import type { RestoreOptions } from '../api/options.ts'
 import type { RestoreResult } from '../api/results.ts'
 import { metadataRestore } from '../files/apply-metadata.ts'
-import { parseDagPath } from '../states/dag-path.ts'
 import { progressOf, targetOf } from './download.ts'
 import { obstacles } from './obstacles.ts'
 import { describePart } from './unreadable-parts.ts'
@@ -153,12 +153,14 @@ async function summarize(cid: Cid, getBlock: GetBlock, known: Map<string, Summar
   return summary
 }
 
+export type DiskRestoreOptions = Pick<RestoreOptions, 'target' | 'force' | 'hardLinks' | 'owners' | 'xattrs'>
+
 /** Writes all that the disk has of `ROOT` or `ROOT/PATH`, and then fails if something was missing. */
 export async function restoreFromDisk(
   context: Context,
   disk: Disk,
   what: string,
-  options: Pick<RestoreOptions, 'target' | 'force' | 'hardLinks' | 'owners' | 'xattrs'>
+  options: DiskRestoreOptions
 ): Promise<RestoreResult> {
   const startedMs = performance.now()
   const { getBlock } = await readerOf(context, disk)

@@ -6,7 +6,7 @@ import { recordOf, withChangedSettings } from '../states/record.ts'
 import { type BackupState, removeState, statesOf, titleAt } from '../states/states.ts'
 import { minuteText } from './prune.ts'
 
-interface RedateHooks {
+export interface RedateHooks {
   /** Rejects to leave the states as they are. */
   confirm(consequence: string): Promise<void>
   onRedated(change: { title: string; previous: string; root: BackupState['root'] }): void

@@ -9,7 +9,7 @@ import { PARTIAL, removeSideName, STAGING, sideNamesOf } from '../states/side-na
 import { backupToRemove, isDecrypted, removeState } from '../states/states.ts'
 import { plainStatesText } from './prune.ts'
 
-interface RemovalOptions {
+export interface RemovalOptions {
   /** Bypasses the trash. */
   isPermanent: boolean
   onProgress(removed: number, total: number): void

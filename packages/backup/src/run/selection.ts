@@ -1,10 +1,11 @@
 /** The file selection of a run: what the backup remembers, what the run changes, and the defaults. */
 import { resolve } from 'node:path'
+import { pathBelow } from '@cairn/blocks/node'
 import type { Ref } from '@cairn/client'
 import { backupReportOf, omitUndefined } from '@cairn/core'
 import type { MetadataOptions } from '../api/options.ts'
 import { withMovedTop } from '../files/exclude-patterns.ts'
-import { includesPath, pathBelow, type Sources } from '../files/sources.ts'
+import { includesPath, type Sources } from '../files/sources.ts'
 import type { BackupSettings, RememberedSelection } from '../policy/settings.ts'
 import { sourcePathsOf } from '../states/description.ts'
 import { savedMsOf } from '../states/states.ts'

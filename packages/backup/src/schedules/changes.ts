@@ -1,9 +1,10 @@
 /** The schedules that commands save and remove, with a preview of what their runs will leave out. */
+import { pathBelow } from '@cairn/blocks/node'
 import { CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
 import { checkedSources } from '../files/source-checks.ts'
-import { pathBelow, type Sources, walkSources } from '../files/sources.ts'
+import { type Sources, walkSources } from '../files/sources.ts'
 import {
   firstRunMs,
   pathsOf,
@@ -23,7 +24,7 @@ import { keptArgs } from './plans.ts'
 /** The most entries that a new schedule searches for hidden ones, so that it returns at once. */
 const PREVIEW_ENTRIES_MAX = 10_000
 
-interface ScheduleRequest extends Pick<Schedule, 'name' | 'everyMs' | 'before' | 'after' | 'ping' | 'args'> {
+export interface ScheduleRequest extends Pick<Schedule, 'everyMs' | 'before' | 'after' | 'ping' | 'args'> {
   /** Absolute paths, or the words of a command. */
   paths: string[]
   isCommand: boolean
@@ -33,13 +34,13 @@ interface ScheduleRequest extends Pick<Schedule, 'name' | 'everyMs' | 'before' |
   timeZone: string | undefined
   /** Whether the node runs. Otherwise the settings that the backup remembers are unknown. */
   isRunning: boolean
-  earlier: Schedule | undefined
   /** Called before anything is written. */
   prepareEncryption(choice: { encrypt: boolean | undefined; isNew: boolean }): Promise<void>
 }
 
-interface SavedSchedule {
+export interface SavedSchedule {
   schedule: Schedule
+  earlier: Schedule | undefined
   /** Those of its next run. */
   settings: BackupSettings
   /** The first hidden entries that a run leaves out. */
@@ -51,23 +52,26 @@ interface SavedSchedule {
   warning: string | undefined
 }
 
+/** Gets the name's schedule so far, if it has one. */
+export type ScheduleChange = (earlier: Schedule | undefined) => Promise<ScheduleRequest>
+
 /** The schedule of this name, without the settings that its backup remembers by now. */
-export async function earlierSchedule(
-  { home, reporter }: Context,
-  name: string
-): Promise<Schedule | undefined> {
+async function earlierSchedule({ home, reporter }: Context, name: string): Promise<Schedule | undefined> {
   const earlier = await readRecord(home, 'schedule', name, reporter.warn)
   return (
     earlier && { ...earlier, args: keptArgs(earlier, await readRecord(home, 'runs', name, reporter.warn)) }
   )
 }
 
-export async function saveSchedule(
+export async function changeSchedule(
   context: Context,
-  { isCommand, minutes, timeZone, isRunning, earlier, prepareEncryption, ...fields }: ScheduleRequest
+  name: string,
+  change: ScheduleChange
 ): Promise<SavedSchedule> {
   const { home, reporter, signal } = context
-  const { name, paths, before, args } = fields
+  const earlier = await earlierSchedule(context, name)
+  const { isCommand, minutes, timeZone, isRunning, prepareEncryption, ...fields } = await change(earlier)
+  const { paths, before, args } = fields
   // The command before the backup may create its folder, such as a snapshot.
   const sources = isCommand || before !== undefined ? undefined : await checkedSources(paths, home)
   const ref = isRunning ? await backupRef(await context.client(), name, signal) : undefined
@@ -86,11 +90,11 @@ export async function saveSchedule(
     minutes === undefined
       ? undefined
       : { minutes, timeZone: timeZone ?? settings.timeZone ?? machineTimeZone() }
-  const schedule = { ...fields, path: paths[0] as string, at, createdMs: Date.now() }
+  const schedule = { ...fields, name, path: paths[0] as string, at, createdMs: Date.now() }
   await writeRecord(home, 'schedule', schedule)
   const waitMs = firstRunMs(schedule) - schedule.createdMs
   const warning = earlier && droppedText(earlier, schedule)
-  return { schedule, settings, hidden, hasStates: states.length > 0, waitMs, warning }
+  return { schedule, earlier, settings, hidden, hasStates: states.length > 0, waitMs, warning }
 }
 
 /** The paths replace the earlier ones, although the user may have meant to add a folder. */

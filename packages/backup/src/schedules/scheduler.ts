@@ -1,5 +1,5 @@
 /** The scheduler of a running node: its loop, and a browser's view and changes of the schedules. */
-import type { Context } from '../api/context.ts'
+import { type BackupHost, contextOf } from '../api/context.ts'
 import {
   isOverdue,
   nextRunMs,
@@ -19,7 +19,7 @@ import { type ActiveRun, createRunControl, type RunControl, type RunOption } fro
 
 export type Scheduler = ReturnType<typeof createScheduler>
 
-type ContextOf = (signal: AbortSignal) => Promise<Context>
+type OpenHost = () => Promise<BackupHost>
 
 export function createScheduler(home: string) {
   const control = createRunControl()
@@ -27,7 +27,7 @@ export function createScheduler(home: string) {
     /** Runs until the signal, which also stops a backup in progress. Never rejects. */
     run: (options: Omit<LoopOptions, 'home' | 'control'>) => runLoop({ ...options, home, control }),
     isRunning: (name: string): boolean => control.active(name) !== undefined,
-    list: (contextOf: ContextOf) => listSchedules(home, control, contextOf),
+    list: (openHost: OpenHost) => listSchedules(home, control, openHost),
     /** The first run begins at once. @throws CairnError BAD_REQUEST, BAD_NAME, NOT_FOUND */
     async save(plan: BrowserPlan): Promise<void> {
       await savePlan(home, plan)
@@ -56,7 +56,7 @@ export function createScheduler(home: string) {
   }
 }
 
-async function listSchedules(home: string, control: RunControl, contextOf: ContextOf) {
+async function listSchedules(home: string, control: RunControl, openHost: OpenHost) {
   const damaged: string[] = []
   const records = await readRecords(home, 'schedule', (text) => damaged.push(text))
   const allRuns = await readRecords(home, 'runs', (text) => damaged.push(text))
@@ -76,7 +76,7 @@ async function listSchedules(home: string, control: RunControl, contextOf: Conte
       run:
         active === undefined
           ? queued
-          : { type: 'running' as const, progress: progressOf(schedule, active, contextOf) },
+          : { type: 'running' as const, progress: progressOf(schedule, active, openHost) },
       nextMs: nextRunMs(schedule, runs?.attemptMs ?? createdMs),
       savedMs: runs?.unconfirmedMs ?? runs?.successMs,
       isOnlyHere: runs?.unconfirmedMs !== undefined,
@@ -88,12 +88,14 @@ async function listSchedules(home: string, control: RunControl, contextOf: Conte
 }
 
 /** A total costs a second walk of the folders, so it is counted only once a browser asks for the progress. */
-function progressOf(schedule: Schedule, run: ActiveRun, contextOf: ContextOf): Progress | undefined {
+function progressOf(schedule: Schedule, run: ActiveRun, openHost: OpenHost): Progress | undefined {
   if (run.progress === undefined || run.progress.totalBytes !== undefined) return run.progress
   if (run.estimate === undefined && !savesCommand(schedule)) {
     run.estimate = {}
-    contextOf(run.signal)
-      .then((context) => estimate(context, { name: schedule.name, paths: pathsOf(schedule) }))
+    openHost()
+      .then((host) =>
+        estimate(contextOf(host, { signal: run.signal }), { name: schedule.name, paths: pathsOf(schedule) })
+      )
       .then(
         ({ bytes }) => Object.assign(run, { estimate: { bytes } }),
         () => {} // the run has finished, or reports the same error

@@ -1,10 +1,9 @@
 /** Resolution of `NAME/path` and `CID/path` to a CID, and block getters for `@cairn/blocks`. */
 
-import { CODECS, type GetBlock, parseCid, resolvePath } from '@cairn/blocks'
+import { CODECS, type GetBlock, parseCid, parseDagPath, resolvePath } from '@cairn/blocks'
 import type { Client } from '@cairn/client'
 import { CairnError, createLru, operand } from '@cairn/core'
 import { findPastBucket, type PastBucket } from './bucket-history.ts'
-import { parseDagPath } from './dag-path.ts'
 import { asDataLost } from './losses.ts'
 import { findState } from './states.ts'
 import { timeSpellingError } from './time-suffix.ts'

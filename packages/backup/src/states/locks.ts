@@ -28,7 +28,7 @@ export async function removedLockedStates(
   return removed
 }
 
-type StateHooks = Partial<Record<'onStart' | 'onRestored', (state: StateOfLock) => void>>
+export type StateHooks = Partial<Record<'onStart' | 'onRestored', (state: StateOfLock) => void>>
 
 /** Brings back the removed states of a backup that are still locked. Returns their number. */
 export async function restoreRemovedStates(

@@ -1,11 +1,12 @@
 /** The file selection of a backup's next run: its exclusions, and an estimate of what it would read. */
 import { realpath } from 'node:fs/promises'
 import { join } from 'node:path'
+import { pathBelow } from '@cairn/blocks/node'
 import type { Context } from '../api/context.ts'
 import { selectFiles } from '../files/file-selection.ts'
 import { exclusionArguments, exclusionLines, withMovedFolders } from '../files/folder-exclusions.ts'
 import { checkedSources, checkNotEmpty } from '../files/source-checks.ts'
-import { isDirectoryAt, pathBelow } from '../files/sources.ts'
+import { isDirectoryAt } from '../files/sources.ts'
 import { measure } from '../files/tree-size.ts'
 import { pathsOf, readRecord, unappliedSettings } from '../policy/schedules.ts'
 import type { BackupSettings } from '../policy/settings.ts'
@@ -42,7 +43,7 @@ export async function exclusionsOf(context: Context, name: string, folders: read
   return exclusionLines(settings.exclude ?? [], paths, folders)
 }
 
-interface PlannedRun {
+export interface PlannedRun {
   name?: string | undefined
   /** Absolute. */
   paths: string[]

@@ -1,7 +1,7 @@
 /** The progress events of an upload, across its passes. */
 import type { Put } from '@cairn/client'
+import { rateWindow } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
-import { meter } from '../progress/meter.ts'
 
 /** The longest interval between progress events, ms. Confirmations are far apart on a slow line. */
 const PROGRESS_MS = 1_000
@@ -11,7 +11,7 @@ export type FollowPut = (put: Put, isLast: () => boolean) => Promise<void>
 
 /** @param measured the bytes of all files, which stand for the total until that is exact */
 export function trackProgress(reporter: Reporter, measured: Promise<number | undefined>): FollowPut {
-  const speed = meter()
+  const speed = rateWindow()
   const startedMs = performance.now()
   let stored = 0
   let total: number | undefined

@@ -1,15 +1,5 @@
 /** `cairn backup ls|versions|find|diff`: the commands that read stored states. */
-import {
-  diffStates,
-  findFiles,
-  hiddenText,
-  listAllStates,
-  listBackups,
-  listVersions,
-  type Skipped,
-  savedMsOf,
-  settingsText
-} from '@cairn/backup'
+import { createBackups, hiddenText, type Skipped, savedMsOf, settingsText } from '@cairn/backup'
 import { scheduleText } from '../output/backup-texts.ts'
 import { printChanges } from '../output/changes.ts'
 import { EXIT } from '../output/failure.ts'
@@ -43,7 +33,7 @@ function printDetails(
 
 export async function printBackups(session: Session): Promise<void> {
   const { out } = session
-  const backups = await listBackups(session)
+  const backups = await createBackups(session).list()
   await out.list(
     backups,
     ['NAME', '>STATES', '>SIZE', '>LAST SUCCESS', 'SCHEDULE'],
@@ -73,7 +63,7 @@ export async function printBackups(session: Session): Promise<void> {
 
 export async function printStates(session: Session, name: string): Promise<number> {
   const { out } = session
-  const { rows, details, isBegun, review } = await listAllStates(session, name)
+  const { rows, details, isBegun, review } = await createBackups(session).history(name)
   const titles = ['STATE', '>SINCE', '>SIZE', ...(rows.some(resultOf) ? ['RESULT'] : [])]
   await out.list(rows, titles, (state) => {
     const cells = [safe(state.name), ago(savedMsOf(state)), size(state.bytes), resultOf(state) ?? '-']
@@ -98,9 +88,13 @@ export async function printStates(session: Session, name: string): Promise<numbe
 }
 
 export async function printVersions(session: Session, typed: string): Promise<void> {
-  await session.out.list(await listVersions(session, typed), ['VERSION', '>SIZE', '>STATES'], (one) => {
-    return [safe(one.path), size(one.size), `${one.states}`]
-  })
+  await session.out.list(
+    await createBackups(session).versions(typed),
+    ['VERSION', '>SIZE', '>STATES'],
+    (one) => {
+      return [safe(one.path), size(one.size), `${one.states}`]
+    }
+  )
 }
 
 export async function printMatches(
@@ -108,10 +102,10 @@ export async function printMatches(
   pattern: string,
   name: string | undefined
 ): Promise<void> {
-  for await (const file of findFiles(session, pattern, name))
+  for await (const file of createBackups(session).find(pattern, name))
     session.out.result(file, () => `${size(file.size).padStart(8)}  ${safe(file.path)}`)
 }
 
 export function printDifferences(session: Session, first: string, second: string | undefined): Promise<void> {
-  return printChanges(session.out, diffStates(session, first, second))
+  return printChanges(session.out, createBackups(session).diff(first, second))
 }

@@ -1,5 +1,5 @@
 /** `cairn backup unlock`, and what other commands say and do about locked states that were removed. */
-import { removedLockedStates, restoreRemovedStates } from '@cairn/backup'
+import { createBackups } from '@cairn/backup'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { momentText, operand, plural, safe } from '../output/format.ts'
@@ -34,12 +34,11 @@ export async function unlock(session: Session, node: string, command: Command): 
  * @param isWanted selects the backups
  */
 export async function reportRemovedStates(
-  { out, signal, ...session }: Session,
+  session: Session,
   isWanted: (name: string) => boolean = () => true
 ): Promise<number> {
-  const removed = [...(await removedLockedStates(await session.client(), signal))].filter(([name]) =>
-    isWanted(name)
-  )
+  const { out } = session
+  const removed = [...(await createBackups(session).removedStates())].filter(([name]) => isWanted(name))
   for (const [name, states] of removed) {
     out.info(
       `Your friends' machines still have ${plural(states.length, 'removed state')} of ${safe(name)}, ` +
@@ -65,7 +64,7 @@ function untilText(states: readonly { endsMs?: number | undefined }[]): string {
 /** Returns how many there were. */
 export function bringBackStates(session: Session, name: string): Promise<number> {
   const { out } = session
-  return restoreRemovedStates(session, name, {
+  return createBackups(session).bringBack(name, {
     onStart: (state) => out.live.show(() => `restoring ${safe(state.name)}`),
     onRestored: ({ name: title, root }) =>
       out.result({ name, state: title, root: `${root}` }, () => `restored: ${safe(title)}`)

@@ -4,7 +4,7 @@
  * asked nothing.
  */
 import { createInterface } from 'node:readline/promises'
-import { encrypts } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import { CairnError, isError, isPersonal } from '@cairn/core'
 import { isPhraseConfirmed, isPhraseUnseen, ownSecret, recordPhraseSeen } from '../session/secret.ts'
 import type { Session } from '../session/session.ts'
@@ -66,7 +66,7 @@ export async function prepareEncryption(
 ): Promise<void> {
   const requested = encrypt ?? session.settings.encrypt
   // Only a running node tells the kind of network.
-  if ((isRunning || requested !== undefined) && (await encrypts(session, requested)))
+  if ((isRunning || requested !== undefined) && (await createContent(session).encrypts(requested)))
     return await confirmPhrase(session)
   const mayOffer = isNew && requested === undefined && (isRunning || isInteractive(session))
   if (mayOffer && !(await isPhraseConfirmed(session.home))) await offerEncryption(session)

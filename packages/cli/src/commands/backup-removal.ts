@@ -1,5 +1,5 @@
 /** `cairn backup rewrite|rm`: the commands that remove files from states, or a whole backup. */
-import { removeBackup, rewrite } from '@cairn/backup'
+import { createBackups } from '@cairn/backup'
 import type { Command } from 'commander'
 import { printChange } from '../output/changes.ts'
 import { plural, safe } from '../output/format.ts'
@@ -16,7 +16,7 @@ export async function rewriteStates(session: Session, name: string, command: Com
     dryRun = false,
     yes = false
   } = command.opts<{ exclude: string[]; dryRun?: boolean; yes?: boolean }>()
-  await rewrite(session, name, {
+  await createBackups(session).rewrite(name, {
     exclude,
     isDryRun: dryRun,
     onMatch: (path) => printChange(out, { path, what: 'removed' }),
@@ -36,7 +36,7 @@ export async function rewriteStates(session: Session, name: string, command: Com
 
 export async function remove(session: Session, name: string, command: Command): Promise<void> {
   const { out } = session
-  const trashEntry = await removeBackup(session, name, {
+  const trashEntry = await createBackups(session).remove(name, {
     isPermanent: command.opts().permanent === true,
     onProgress: (done, total) => out.live.show(() => `${done} of ${plural(total, 'state')} removed`),
     onRemoved: (states) =>

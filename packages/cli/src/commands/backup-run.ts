@@ -1,9 +1,9 @@
 /** `cairn backup PATH`: the output and the exit code of one run, or of a dry run. */
 
 import {
+  type BackupEvent,
   type BackupOptions,
-  backUp,
-  dryRun,
+  createBackups,
   type SavedState,
   type SettingFlags,
   settingsOf,
@@ -69,14 +69,12 @@ export async function runBackup(
   const { out, signal } = session
   try {
     let restoreHint = ''
-    const emit: typeof session.reporter.emit = (event) =>
-      event.type === 'saved' ? printSaved(out, event.state, restoreHint) : session.reporter.emit(event)
-    const context = {
-      ...session,
-      reporter: { ...session.reporter, emit },
-      offerEncryption: () => offerEncryption(session)
+    const onEvent = (event: BackupEvent): void => {
+      if (event.type === 'saved') printSaved(out, event.state, restoreHint)
     }
-    const result = await backUp(context, pathsIn(operands, flags), optionsOf(flags), {
+    const backups = createBackups({ ...session, offerEncryption: () => offerEncryption(session) })
+    const options = { ...optionsOf(flags), onEvent }
+    const result = await backups.run(pathsIn(operands, flags), options, {
       openInput: () =>
         flags.stdinFromCommand === true ? outputOfCommand(operands, signal) : out.streams.stdin,
       onStart: () => remindOfPhrase(session),
@@ -123,8 +121,7 @@ export async function runDry(
   flags: BackupFlags
 ): Promise<number> {
   const { out } = session
-  const { expiring, retention, skipped, summary } = await dryRun(
-    session,
+  const { expiring, retention, skipped, summary } = await createBackups(session).dryRun(
     pathsIn(paths, flags),
     optionsOf(flags),
     (change) => printChange(out, change)

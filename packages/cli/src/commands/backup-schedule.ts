@@ -1,7 +1,7 @@
 /** `cairn backup schedule|unschedule`: the backups that a node runs in the background. */
 
 import { resolve } from 'node:path'
-import { earlierSchedule, removeSchedule, saveSchedule, settingsText } from '@cairn/backup'
+import { createBackups, settingsText } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { scheduleText } from '../output/backup-texts.ts'
@@ -10,36 +10,29 @@ import { clusterHomes, hasNode, readRunning } from '../session/home.ts'
 import type { Session } from '../session/session.ts'
 import { prepareEncryption } from './backup-phrase.ts'
 import { flagsOf } from './backup-run.ts'
-import { mergeOptions } from './schedule-change.ts'
+import { COMMAND_ARG, mergeOptions } from './schedule-change.ts'
 
 export async function schedule(session: Session, inputs: string[], command: Command): Promise<void> {
   const { home, out } = session
   const flags = flagsOf(command)
   const { name } = flags
-  const earlier = await earlierSchedule(session, name)
-  const { kept, ...options } = mergeOptions(earlier, inputs, flags)
-  const { isCommand, args } = options
-  await checkHasNode(home)
-  const paths = isCommand ? inputs : inputs.map((input) => resolve(input))
   const isRunning = (await readRunning(home)) !== undefined
-  const keptZone = flags.at === undefined ? earlier?.at?.timeZone : undefined
-  const {
-    schedule: record,
-    settings,
-    hidden,
-    hasStates,
-    waitMs,
-    warning
-  } = await saveSchedule(session, {
-    ...options,
-    name,
-    paths,
-    timeZone: flags.timeZone ?? keptZone,
-    isRunning,
-    earlier,
-    prepareEncryption: (choice) => prepareEncryption(session, { ...choice, isRunning })
+  let kept: string[] = []
+  const saved = await createBackups(session).schedule(name, async (earlier) => {
+    const { kept: keptOptions, ...options } = mergeOptions(earlier, inputs, flags)
+    kept = keptOptions
+    await checkHasNode(home)
+    return {
+      ...options,
+      paths: options.isCommand ? inputs : inputs.map((input) => resolve(input)),
+      timeZone: flags.timeZone ?? (flags.at === undefined ? earlier?.at?.timeZone : undefined),
+      isRunning,
+      prepareEncryption: (choice) => prepareEncryption(session, { ...choice, isRunning })
+    }
   })
-  const { path, everyMs, at } = record
+  const { earlier, settings, hidden, hasStates, waitMs, warning } = saved
+  const { path, paths = [path], everyMs, at, args } = saved.schedule
+  const isCommand = args.includes(COMMAND_ARG)
   const plan = { name, path, paths, everyMs, at }
   const what = `${paths.map(safe).join(isCommand ? ' ' : ', ')} ${scheduleText(plan)}`
   out.result({ ...plan, hidden }, () => `scheduled ${safe(name)}: ${what}`)
@@ -75,7 +68,7 @@ async function checkHasNode(home: string): Promise<void> {
   })
 }
 
-export async function unschedule({ home, out }: Session, name: string): Promise<void> {
-  await removeSchedule(home, name)
-  out.result({ name, scheduled: false }, () => `unscheduled ${safe(name)}; its states are kept`)
+export async function unschedule(session: Session, name: string): Promise<void> {
+  await createBackups(session).unschedule(name)
+  session.out.result({ name, scheduled: false }, () => `unscheduled ${safe(name)}; its states are kept`)
 }

@@ -3,14 +3,11 @@
 import { existsSync } from 'node:fs'
 import { setTimeout as wait } from 'node:timers/promises'
 import {
+  createBackups,
   DEFAULT_RETENTION,
   delayAfter,
-  isLatestSafe,
   parseTimeZone,
-  publish,
   RETAINED_MAX,
-  redate,
-  restoreSample,
   settingsText
 } from '@cairn/backup'
 import { CairnError, LIFETIME_MAX_MS } from '@cairn/core'
@@ -94,7 +91,7 @@ export function addBackup(root: Command, program: Program): void {
     .argument('<NAME>', '', parseName)
     .summary('stop a scheduled backup, keeping its states')
     .action(act(program, unschedule))
-  backup.command('publish', { hidden: true }).argument('<NAME>').action(act(program, publish))
+  backup.command('publish', { hidden: true }).argument('<NAME>').action(act(program, publishPending))
   backup.command('confirm', { hidden: true }).argument('<NAME>').action(act(program, confirmLatest))
   backup.command('sample', { hidden: true }).argument('<NAME>').action(act(program, sample))
   backup
@@ -257,20 +254,23 @@ function parsePing(text: string): string {
   })
 }
 
+/** For the scheduler. */
+const publishPending = (session: Session, name: string) => createBackups(session).publish(name)
+
 /** For the scheduler. It exits with 6 while the latest state is only on this machine. */
 async function confirmLatest(session: Session, name: string): Promise<number> {
-  return (await isLatestSafe(session, name)) ? EXIT.ok : EXIT.underReplicated
+  return (await createBackups(session).isLatestSafe(name)) ? EXIT.ok : EXIT.underReplicated
 }
 
 /** For the scheduler. It exits with 6 if no file could be tested. */
 async function sample(session: Session, name: string): Promise<number> {
-  const files = await restoreSample(session, name)
+  const files = await createBackups(session).testRestore(name)
   session.out.result({ files }, () => `${plural(files, 'file')} restored and checked`)
   return files > 0 ? EXIT.ok : EXIT.underReplicated
 }
 
 function redateStates(session: Session, name: string, command: Command): Promise<void> {
-  return redate(session, name, {
+  return createBackups(session).redate(name, {
     confirm: async (cost) => (command.opts().yes === true ? undefined : await confirm(session, cost)),
     onRedated: (change) =>
       session.out.result(change, () => `${safe(change.previous)} is now ${safe(change.title)}`)

@@ -1,6 +1,6 @@
 /** `cairn car export|import`: DAGs as CAR files, for archives and other IPFS tools. */
 import { open } from 'node:fs/promises'
-import { resolveState } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { writeAtomically } from '../local/atomic-write.ts'
@@ -48,7 +48,7 @@ async function exportCar(session: Session, what: string, command: Command): Prom
   const { out, signal } = session
   const write = carOutput(session, command)
   const client = await session.client()
-  const cid = await client.locate(await resolveState(what, client, signal), { signal })
+  const cid = await client.locate(await createContent(session).resolve(what), { signal })
   const file = await write(await client.car.export(cid, { signal }))
   if (file !== undefined) out.result({ cid, ...file }, () => `${file.path}  ${size(file.size)}`)
 }

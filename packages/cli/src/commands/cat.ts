@@ -1,6 +1,6 @@
 /** `cairn cat`: print a file to stdout, verifying every block. */
 
-import { openPath } from '@cairn/backup'
+import { createContent, type OpenedPath } from '@cairn/backup'
 import { readFile, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -18,7 +18,8 @@ export function addCat(root: Command, program: Program): void {
       act(
         program,
         async (session, what: string, command: Command) => {
-          await writeContent(session, what, command.opts<{ range?: ByteRange }>().range)
+          const file = await createContent(session).open(what)
+          await writeContent(session, file, command.opts<{ range?: ByteRange }>().range)
         },
         { stdoutIsContent: () => true }
       )
@@ -26,8 +27,11 @@ export function addCat(root: Command, program: Program): void {
 }
 
 /** Writes a file, or a range of it, to stdout with backpressure. */
-export async function writeContent(session: Session, text: string, range?: ByteRange): Promise<void> {
-  const { what, cid, getBlock } = await openPath(session, text)
+export async function writeContent(
+  session: Session,
+  { what, cid, getBlock }: OpenedPath,
+  range?: ByteRange
+): Promise<void> {
   const { type, size = 0 } = await stat(cid, getBlock)
   if (type !== 'file') {
     const typed = operand(what)

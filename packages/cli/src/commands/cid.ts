@@ -1,6 +1,6 @@
 /** `cairn cid`: compute the CID that a put would produce, without a node. */
 
-import { blocksOfPut, type UploadOptions } from '@cairn/backup'
+import { createContent, type UploadOptions } from '@cairn/backup'
 import type { Command } from 'commander'
 import { plural, size } from '../output/format.ts'
 import { parseHash } from '../session/parse.ts'
@@ -20,7 +20,10 @@ export function addCid(root: Command, program: Program): void {
 async function cid(session: Session, path: string, command: Command): Promise<void> {
   const { out, signal } = session
   const input = path === '-' ? out.streams.stdin : undefined
-  const blocks = await blocksOfPut(session, path, { ...command.opts<Omit<UploadOptions, 'ack'>>(), input })
+  const blocks = await createContent(session).dryPut(path, {
+    ...command.opts<Omit<UploadOptions, 'ack'>>(),
+    input
+  })
   let count = 0
   let next = await blocks.next()
   while (!next.done) {

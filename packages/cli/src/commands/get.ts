@@ -1,6 +1,6 @@
 /** `cairn get`: resumable, verified download of a file or directory. */
 
-import { download, type MetadataOptions, type RestoreResult, warnOfState } from '@cairn/backup'
+import { createContent, type MetadataOptions, type RestoreResult } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { duration, operand, plural, quoted, rate, safe, size } from '../output/format.ts'
@@ -55,9 +55,9 @@ export function writeFlags(command: Command): Command {
 
 async function get(session: Session, what: string, command: Command): Promise<void> {
   const flags = command.opts<GetFlags>()
-  if (toStdout(flags)) await printContent(session, what, flags)
-  else printWritten(session.out, await download(session, what, { ...flags, target: flags.output }))
-  await warnOfState(session, what)
+  if (toStdout(flags)) return await printContent(session, what, flags)
+  const onWritten = (result: RestoreResult) => printWritten(session.out, result)
+  await createContent(session).get(what, { ...flags, target: flags.output }, { onWritten })
 }
 
 async function printContent(session: Session, what: string, flags: GetFlags): Promise<void> {
@@ -71,7 +71,9 @@ async function printContent(session: Session, what: string, flags: GetFlags): Pr
       hint: `cairn get --range … ${operand(what)} > ${quoted(flags.output)}`
     })
   }
-  await writeContent(session, what, flags.range)
+  const file = await createContent(session).open(what)
+  await writeContent(session, file, flags.range)
+  await file.warnOfState()
 }
 
 export function printWritten(out: Output, result: RestoreResult): void {

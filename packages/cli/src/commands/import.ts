@@ -1,9 +1,9 @@
 /** `cairn import`: has the node copy a bucket from another S3 server, and reports what it could not copy. */
 
 import { readFile } from 'node:fs/promises'
-import { encrypts, meter } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import type { ImportFinding, ImportProgress } from '@cairn/client'
-import { CairnError, omitUndefined } from '@cairn/core'
+import { CairnError, omitUndefined, rateWindow } from '@cairn/core'
 import type { Command } from 'commander'
 import { EXIT } from '../output/failure.ts'
 import { count, duration, plural, rate, safe, size } from '../output/format.ts'
@@ -85,7 +85,7 @@ async function importBucket(session: Session, url: string, target: string | unde
     ...omitUndefined({ accessKeyId, secretAccessKey: secret })
   })
   if (sseCKeyFile !== undefined) source.customerKey = await readCustomerKey(sseCKeyFile)
-  const encrypt = await encrypts(session, setting(session, command, 'encrypt'))
+  const encrypt = await createContent(session).encrypts(setting(session, command, 'encrypt'))
   const doing = dryRun ? 'Planning the import of' : 'Importing'
   out.info(`${doing} s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
   const { phase: _, ...result } = await client
@@ -168,7 +168,7 @@ function summaryText(name: string, result: Omit<ImportProgress, 'phase'>): strin
 
 /** Redraws a line on a terminal, and otherwise prints one now and then. */
 function progressDisplay(out: Output): (progress: ImportProgress) => void {
-  const received = meter()
+  const received = rateWindow()
   const startedMs = performance.now()
   let loggedMs = startedMs
   return (progress) => {

@@ -1,6 +1,6 @@
 /** `cairn ls`: list a directory, or all names and pins. */
 
-import { openPath } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import { type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -33,7 +33,7 @@ interface Line {
 async function ls(session: Session, text: string | undefined): Promise<void> {
   if (text === undefined) return listRoots(session)
   const { out } = session
-  const { cid, root, name, getBlock } = await openPath(session, text)
+  const { cid, root, name, getBlock } = await createContent(session).open(text)
   const leftOut: string[] = []
   const details = {
     name: name === `${root}` ? '' : name, // the CID has a column of its own

@@ -1,6 +1,6 @@
 /** `cairn put`: store a file, a directory or stdin, and wait for the holders' receipts. */
 
-import { preparePut, type UploadOptions } from '@cairn/backup'
+import { createContent, type UploadOptions } from '@cairn/backup'
 import { parseDigestNames } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
@@ -65,7 +65,7 @@ export function addPut(root: Command, program: Program): void {
 async function put(session: Session, path: string, command: Command): Promise<number> {
   const { out } = session
   const { expect: digest, receipts: receiptsPath, ...flags } = command.opts<PutFlags>()
-  const upload = await preparePut(session, path)
+  const upload = await createContent(session).preparePut(path)
   await session.targets() // a command without a node must not create the receipt file
   const expect = digest === undefined ? undefined : await expectedOf(digest, path)
   let receipts = receiptsPath === undefined ? undefined : await writeReceipts(receiptsPath)

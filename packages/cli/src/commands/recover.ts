@@ -1,6 +1,6 @@
 /** `cairn recover` and `cairn ref recover`: their options and output. `backup/src/recovery` has the steps. */
-import { isTopLost, type RecoveryEvent, type RecoveryRow, recoverName, recoverNames } from '@cairn/backup'
-import type { Client, Damage, PeerInfo, Ref } from '@cairn/client'
+import { createRecovery, type RecoveryEvent, type RecoveryRow } from '@cairn/backup'
+import type { Client, PeerInfo, Ref } from '@cairn/client'
 import { CairnError, DIRECTORY_NAME, internalRefKind, KEYS_BUCKET } from '@cairn/core'
 import type { Command } from 'commander'
 import { damageText, dataLost, lostTopText, type Remedies } from '../output/damage.ts'
@@ -50,19 +50,22 @@ function flagsOf(command: Command) {
   return { yes, discardRanges: discardLostRanges, accept: acceptLosses }
 }
 
-interface Output extends Pick<Session, 'out' | 'signal'>, Remedies {
+interface Output extends Pick<Session, 'out'>, Remedies {
   readonly client: Client
 }
 
-async function recover({ out, signal, ...session }: Session, command: Command): Promise<void> {
+async function recover(session: Session, command: Command): Promise<void> {
+  const { out } = session
   const { yes, ...options } = flagsOf(command)
   const client = await session.firstClient()
-  let withKeys: Promise<Client> | undefined
-  const reader = () => (withKeys ??= session.client())
-  const host = { client, reader, signal, onEvent: (event: RecoveryEvent) => show(out, event) }
-  const rows = await recoverNames(host, { ...options, isConfirmed: yes })
-  const job: Output = { out, signal, client, ...options }
-  await printRows({ ...job, client: rows.length === 0 ? client : await reader() }, rows)
+  const { rows, unreadable } = await createRecovery(session).recoverAll({
+    ...options,
+    client,
+    isConfirmed: yes,
+    onEvent: (event) => show(out, event)
+  })
+  const job: Output = { out, client, ...options }
+  await printRows(job, rows, unreadable)
   if (yes) return conclude(job, rows)
   if (rows.length === 0) return reportAllQuorums(job)
   const offline = [...new Set(rows.flatMap((row) => row.offline))].join(', ')
@@ -108,15 +111,11 @@ function titleOf({ name, label }: RecoveryRow): string {
 }
 const labelOf = (row: RecoveryRow): string => safe(titleOf(row))
 
-async function reportOf(job: Output, row: RecoveryRow, damage: Damage): Promise<string> {
-  const name = titleOf(row)
-  if (row.fallback !== undefined) return lostTopText(name, row.fallback)
-  // A bucket has a new root by now.
-  const isUnreadable = damage.ranges.length === 0 && (await isTopLost(job, `${row.root}`))
-  return isUnreadable ? lostTopText(name) : damageText(name, damage, job)
-}
-
-async function printRows(job: Output, rows: readonly RecoveryRow[]): Promise<void> {
+async function printRows(
+  job: Output,
+  rows: readonly RecoveryRow[],
+  unreadable: ReadonlySet<RecoveryRow>
+): Promise<void> {
   const { out } = job
   // A name that has only lost data is left out of the table of voters.
   const listed = rows.filter((row) => out.json || row.recovered || row.damage === undefined)
@@ -127,10 +126,11 @@ async function printRows(job: Output, rows: readonly RecoveryRow[]): Promise<voi
       safe(row.offline.join(', '))
     ])
   for (const row of rows) {
-    const { damage, error } = row
+    const { damage, fallback, error } = row
     if (damage !== undefined && !out.json) {
-      const text = await reportOf(job, row, damage)
-      out.report({}, () => text)
+      const isTopLost = fallback !== undefined || unreadable.has(row)
+      const name = titleOf(row)
+      out.report({}, () => (isTopLost ? lostTopText(name, fallback) : damageText(name, damage, job)))
     }
     if (error !== undefined) out.warn(`${labelOf(row)}: ${safe(error.message)}`)
   }
@@ -165,7 +165,7 @@ function conclude({ out, discardRanges, accept }: Output, rows: readonly Recover
 export async function recoverRef(session: Session, name: string, command: Command): Promise<void> {
   const { out } = session
   const { yes, ...options } = flagsOf(command)
-  const { damage, fallback } = await recoverName(session, name, {
+  const { damage, fallback } = await createRecovery(session).recover(name, {
     ...options,
     confirm(voters, peers) {
       warnOfRisk(out, [voters], peers)

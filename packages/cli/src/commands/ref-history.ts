@@ -1,10 +1,10 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 
-import { diffVersions, rollbackMetadata } from '@cairn/backup'
+import { createContent, createRecovery } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
-import type { Client, Pin, RefState, TrashEntry } from '@cairn/client'
+import type { Pin } from '@cairn/client'
 import { rootsKept, splitOwner } from '@cairn/client/internal'
-import { CairnError, facetsOf, isReplacedVersion, lastEdit, parseForkLabel } from '@cairn/core'
+import { isReplacedVersion, parseForkLabel } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
 import { operand, safe } from '../output/format.ts'
@@ -68,72 +68,17 @@ async function log({ out, signal, ...session }: Session, typed: string): Promise
 }
 
 async function diff(session: Session, first: string, second: string | undefined): Promise<void> {
-  const previousRootOf = async (typed: string): Promise<string> => {
-    const { name, ...whose } = splitOwner(typed)
-    const { refs } = await session.client()
-    return rootBefore(await refs.get(name, { ...whose, signal: session.signal }))
-  }
-  await printChanges(session.out, diffVersions(session, first, second, previousRootOf))
+  await printChanges(session.out, createContent(session).diff(first, second))
 }
 
-/** The state before the last edit. Background work and changes of voters or terms are updates, not edits. */
-function before(now: RefState): RefState['history'][0] | undefined {
-  const { sequence } = lastEdit(now)
-  return now.history.find((past) => past.sequence < sequence && `${past.root}` !== `${now.root}`)
-}
-
-function rootBefore(found: RefState): string {
-  const last = before(found)
-  if (last?.root === undefined) {
-    const hint = `cairn ref log ${operand(found.name)}`
-    throw new CairnError('NOT_FOUND', `${found.name} has no earlier state`, { hint })
-  }
-  return last.root.toString()
-}
-
-async function trashOf(client: Client, ref: RefState, signal: AbortSignal): Promise<TrashEntry[]> {
-  try {
-    return (await client.trash.list({ signal })).filter(({ name }) => name === (ref.hiddenAs ?? ref.name))
-  } catch (error) {
-    // A token for one name cannot list the trash.
-    if (CairnError.is(error, 'FORBIDDEN')) return []
-    throw error
-  }
-}
-
-async function rollback(
-  { out, signal, ...session }: Session,
-  name: string,
-  sequence: number | undefined
-): Promise<void> {
-  const client = await session.client()
-  const { refs } = client
-  const now = await refs.get(name, { signal })
-  // The trash has the files of a deletion even when the state before it has been collected.
-  const hasEdits = facetsOf(now.metadata).bucket?.dedup !== undefined
-  const entries = sequence === undefined && hasEdits ? await trashOf(client, now, signal) : []
-  const entry = entries.find(({ id }) => id === lastEdit(now).step)
-  if (entry !== undefined) return await restoreFromTrash({ out, signal }, client, entry)
-  if (entries.length > 0)
-    out.warn(`earlier deletions are not undone by this; list them: cairn trash ls ${operand(name)}`)
-  const to = sequence === undefined ? before(now) : now.history.find((past) => past.sequence === sequence)
-  if (to?.root === undefined) {
-    throw new CairnError(
-      'NOT_FOUND',
-      `${name} has no earlier state${sequence ? ` at sequence ${sequence}` : ''}`,
-      {
-        hint: `cairn ref log ${operand(name)}`
-      }
-    )
-  }
-  // A name that has ended passes nothing on by itself, and a rollback is meant to bring it back as it was.
-  const { replicas, lifetimeMs, keep } = now
-  const hide = now.hiddenAs !== undefined
-  const settings = (now.root === undefined || now.expired) && { replicas, lifetimeMs, keep, hide }
-  const { lacksDigests, ...metadata } = await rollbackMetadata({ client, signal }, now, to.root)
-  const set = await refs.set(name, to.root, { ...settings, ...metadata, ifSequence: now.sequence, signal })
+async function rollback(session: Session, name: string, sequence: number | undefined): Promise<void> {
+  const { out } = session
+  const outcome = await createRecovery(session).rollBack(name, sequence)
+  if (outcome.type === 'in-trash')
+    return await restoreFromTrash(session, await session.client(), outcome.entry)
+  const { ref: set, restoredSequence, lacksDigests } = outcome
   out.result(set, () => refLine(set))
-  out.info(`restored state ${to.sequence}; ${acknowledgedBy(set.receipts)}`)
+  out.info(`restored state ${restoredSequence}; ${acknowledgedBy(set.receipts)}`)
   if (lacksDigests)
     out.warn(
       `the stored digests of this state cannot be read; compute them: cairn sums ${operand(name)} --compute`

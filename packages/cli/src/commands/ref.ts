@@ -1,6 +1,6 @@
 /** `cairn ref`: read and update names, which are mutable pointers to content. */
 
-import { warnOfNameCollisions } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import type { Client, RefSetOptions, RefState } from '@cairn/client'
 import { splitOwner } from '@cairn/client/internal'
 import { omitUndefined, recordType } from '@cairn/core'
@@ -129,7 +129,7 @@ async function setRef(
   out.result(set, () => refLine(set))
   if (set.replaced !== undefined) out.warn(replacedText(set.name, set.replaced))
   out.info(acknowledgedBy(set.receipts))
-  await warnOfNameCollisions(client, set, session.reporter)
+  await createContent(session).warnOfNamesakes(set)
 }
 
 async function getRef({ out, signal, ...session }: Session, typed: string, command: Command): Promise<void> {

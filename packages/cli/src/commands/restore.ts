@@ -1,6 +1,6 @@
 /** `cairn restore`: `cairn get` with a target that must be named, as other backup tools have it. */
 
-import { type RestoreOptions, restore, restoreChanges } from '@cairn/backup'
+import { createBackups, type RestoreOptions } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
@@ -33,7 +33,11 @@ async function run(session: Session, what: string, command: Command): Promise<vo
       hint: `cairn restore --target PATH ${operand(what)}; cairn get writes to the current folder or stdout`
     })
   }
-  const options = { ...flags, target, confirm: (consequence: string) => confirm(session, consequence) }
-  if (dryRun === true) return await printChanges(session.out, restoreChanges(session, what, options))
-  await restore(session, what, options, (result) => printWritten(session.out, result))
+  const backups = createBackups(session)
+  const options = { ...flags, target }
+  if (dryRun === true) return await printChanges(session.out, backups.dryRestore(what, options))
+  await backups.restore(what, options, {
+    confirm: (consequence) => confirm(session, consequence),
+    onWritten: (result) => printWritten(session.out, result)
+  })
 }

@@ -1,6 +1,6 @@
 /** `cairn rm`: remove a name, a path within it, or a pin, by the label that `cairn ls` shows. */
 
-import { remainsOfBackup } from '@cairn/backup'
+import { createBackups } from '@cairn/backup'
 import { encryptedRoot, parseStateTitle } from '@cairn/blocks'
 import type { Client, Meant, Pin, TrashEntry } from '@cairn/client'
 import { CairnError, facetsOf, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
@@ -90,7 +90,7 @@ async function remove(session: Session, args: string[], command: Command): Promi
   if (removals.length === 0) return
   const entry = await removeRoots(session, client, removals, flags)
   let lockedStates = 0
-  for (const removal of removals) lockedStates += await report(session, client, { removal, entry }, flags)
+  for (const removal of removals) lockedStates += await report(session, { removal, entry }, flags)
   if (entry !== undefined || lockedStates === 0) reportRemoval(session.out, entry)
 }
 
@@ -136,11 +136,10 @@ async function pinsToRemove(
 /** Resolves with the number of removed states that a lock still retains outside the trash. */
 async function report(
   session: Session,
-  client: Client,
   { removal, entry }: { removal: Removal; entry: TrashEntry | undefined },
   flags: RmFlags
 ): Promise<number> {
-  const { out, signal } = session
+  const { out } = session
   const { what, resolved } = removal
   const { root, title: name } =
     removal.type === 'name' ? { root: removal.ref.root, title: removal.ref.name } : removal.selection
@@ -148,7 +147,7 @@ async function report(
     { removed: `${root}`, name, ...trashField(entry) },
     () => `no longer kept: ${name === undefined ? '' : `${safe(name)}  `}${root}`
   )
-  const remains = removal.type === 'name' ? await remainsText(client, removal.ref.name, signal) : ''
+  const remains = removal.type === 'name' ? await remainsText(session, removal.ref.name) : ''
   if (remains !== '')
     out.info(`still kept of its backups: ${remains}; to remove them too: cairn backup rm ${quoted(what)}`)
   if (isPart(resolved, flags))
@@ -159,8 +158,8 @@ async function report(
 }
 
 /** Empty unless the name was that of a backup. */
-async function remainsText(client: Client, name: string, signal: AbortSignal): Promise<string> {
-  const { states, hasPartial } = await remainsOfBackup(client, name, signal)
+async function remainsText(session: Session, name: string): Promise<string> {
+  const { states, hasPartial } = await createBackups(session).remains(name)
   const kinds = [states > 0 && plural(states, 'state'), hasPartial && 'a partial state']
   return kinds.filter(Boolean).join(' and ')
 }

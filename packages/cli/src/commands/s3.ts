@@ -3,7 +3,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { encrypts } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import type { S3Key } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -44,7 +44,7 @@ export function addS3(root: Command, program: Program): void {
 
 async function addBucket(session: Session, name: string, command: Command): Promise<void> {
   const { out, signal } = session
-  const encrypt = await encrypts(session, setting(session, command, 'encrypt'))
+  const encrypt = await createContent(session).encrypts(setting(session, command, 'encrypt'))
   const created = await (await session.client()).bucket(name).create({ encrypt, signal })
   if (!created) {
     throw new CairnError('BAD_REQUEST', `the bucket ${safe(name)} already exists`, {

@@ -5,7 +5,7 @@ import { keyOf } from '../session/settings.ts'
 import type { BackupFlags, flagsOf } from './backup-run.ts'
 
 const DAY_MS = 86_400_000
-const COMMAND_ARG = '--stdin-from-command'
+export const COMMAND_ARG = '--stdin-from-command'
 
 /** The options that belong to a schedule. Retention and file selection belong to its backup. */
 const UNSETTABLE = 'at before after ping allow-shrink no-cache replicas key encrypt no-encrypt'.split(' ')

@@ -1,6 +1,6 @@
 /** `cairn stat`: type, size, stored digests and replica count of a CID. */
 
-import { resolveState } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import { DIGEST_NAMES } from '@cairn/blocks'
 import { leastCopies } from '@cairn/client/internal'
 import type { Command } from 'commander'
@@ -16,9 +16,10 @@ export function addStat(root: Command, program: Program): void {
     .action(act(program, stat))
 }
 
-async function stat({ out, signal, ...session }: Session, what: string): Promise<void> {
+async function stat(session: Session, what: string): Promise<void> {
+  const { out, signal } = session
   const client = await session.client()
-  const target = await resolveState(what, client, signal)
+  const target = await createContent(session).resolve(what)
   const { cid, type, size: bytes, digests, status } = await client.stat(target, { signal })
   const { blocks, bytes: stored, wanted, verdict } = status
   const replicas = leastCopies(status)

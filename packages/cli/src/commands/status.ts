@@ -1,6 +1,6 @@
 /** `cairn status`: health verdict, reason and figures for the network or for one CID. */
 
-import { describePart, type LostFiles, lostFilesAmong, lostFilesOf, resolveState } from '@cairn/backup'
+import { createContent, type LostFiles, lostPaths } from '@cairn/backup'
 import type { DiskStatus, Forecast, NodeStatus, Safety, Usage } from '@cairn/client'
 import { problemLines, type Summary, withoutCiphertext } from '@cairn/client/internal'
 import { quotaText, seatText } from '@cairn/core'
@@ -54,26 +54,21 @@ async function status(session: Session, text: string | undefined, command: Comma
     const backups = await backupProblems(session, stored)
     const seen = await settledStatus(() => client.status(), signal)
     const summaries = await summariesOf(session, seen, stored)
-    const lostFiles = await lostFilesAmong(client, seen.lostRoots ?? [], signal)
+    const lostFiles = await createContent(session).lostFiles(seen.lostRoots ?? [])
     const [summary] = summaries
     const report = { ...seen, summary, backupProblems: backups, ...(lostFiles.length > 0 && { lostFiles }) }
     out.report(report, () => networkText(out, seen, { lostFiles, backups, summaries }))
     return EXITS[seen.verdict] || (backups.length > 0 ? EXIT.failure : EXIT.ok)
   }
-  const dag = await client.status(await resolveState(text, client, signal), { signal })
-  if (dag.verdict === 'lost' && dag.holders.length > 0) {
-    const files = await lostFilesOf(client, text, dag, signal)
-    out.report({ ...dag, lostFiles: [files] }, () => [dagText(out, dag), ...lostFileLines(files)].join('\n'))
-  } else out.report(dag, () => dagText(out, dag))
+  const { dag, lost } = await createContent(session).status(text)
+  if (lost === undefined) out.report(dag, () => dagText(out, dag))
+  else out.report({ ...dag, lostFiles: [lost] }, () => [dagText(out, dag), ...lostFileLines(lost)].join('\n'))
   return EXITS[dag.verdict]
 }
 
-function lostFileLines({ title, paths, unlisted = [], incomplete }: LostFiles): string[] {
-  const fullPath = (path: string) => (path === '' ? title : `${title.replace(/\/$/, '')}/${path}`)
-  const lines = [
-    ...paths.map((path) => (path === '.' ? `all of ${title}` : fullPath(path))),
-    ...unlisted.map((part) => describePart({ ...part, path: fullPath(part.path) }))
-  ]
+function lostFileLines(files: LostFiles): string[] {
+  const { title, incomplete } = files
+  const lines = lostPaths(files)
   if (incomplete !== undefined) lines.push(`the list for ${title} is incomplete: ${incomplete}`)
   return lines.map((line) => `  lost     ${safe(line)}`)
 }

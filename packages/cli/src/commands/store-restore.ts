@@ -1,5 +1,5 @@
 /** `cairn store restore`: lists and restores the backups on a surviving disk, without a node. */
-import { type FoundTree, findOnDisk, type RestoreOptions, restoreFromDisk } from '@cairn/backup'
+import { createBackups, type FoundTree, type RestoreOptions } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, operand, plural, safe, size } from '../output/format.ts'
@@ -44,10 +44,11 @@ async function run(
     }
   })
   if (what === undefined) out.live.show(() => 'searching for backups')
-  const { trees, locked } = what === undefined ? await findOnDisk(session, disk) : { trees: [], locked: 0 }
+  const { trees, locked } =
+    what === undefined ? await createBackups(session).findOnDisk(disk) : { trees: [], locked: 0 }
   const root = what ?? (trees.length === 1 ? `${trees[0]?.root}` : undefined)
   if (target !== undefined && root !== undefined)
-    return printWritten(out, await restoreFromDisk(session, disk, root, { ...flags, target }))
+    return printWritten(out, await createBackups(session).restoreFromDisk(disk, root, { ...flags, target }))
   if (trees.length === 0) {
     const others =
       locked === 0 ? '' : `; another encryption key is needed for ${plural(locked, 'state')} on it`

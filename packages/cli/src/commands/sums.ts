@@ -1,6 +1,6 @@
 /** `cairn sums`: the stored digests of a tree, in the format of `sha256sum -c` and similar tools. */
 
-import { parseDagPath, resolveState } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import {
   CODECS,
   type DigestName,
@@ -8,6 +8,7 @@ import {
   digestsOf,
   formatSum,
   hashOf,
+  parseDagPath,
   parseDigestNames
 } from '@cairn/blocks'
 import type { Client, WithDigests } from '@cairn/client'
@@ -44,13 +45,14 @@ export function addSums(root: Command, program: Program): void {
     .action(act(program, sums))
 }
 
-async function sums({ out, signal, ...session }: Session, what: string, command: Command): Promise<void> {
+async function sums(session: Session, what: string, command: Command): Promise<void> {
+  const { out, signal } = session
   const { algorithm, compute = false, tag = false } = command.opts<SumsFlags>()
   const client = await session.client()
   const parsed = parseDagPath(what)
   const rootName = parsed.path.at(-1) ?? parsed.cid
   let missing = 0
-  const state = await resolveState(what, client, signal)
+  const state = await createContent(session).resolve(what)
   for await (const file of filesOf(client, state, { compute, signal })) {
     const path = file.path.length === 0 ? rootName : file.path.join('/')
     const digests = await complete(client, file, { algorithm, compute, signal })

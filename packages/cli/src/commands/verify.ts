@@ -3,7 +3,7 @@
  * every holder to prove that it stores the blocks.
  */
 
-import { resolveState, verifyPath } from '@cairn/backup'
+import { createContent } from '@cairn/backup'
 import type { ProofResult } from '@cairn/client'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
@@ -47,7 +47,7 @@ async function verifyLocal(
   [path = '', what = '']: readonly string[]
 ): Promise<number> {
   const { out } = session
-  const { cid, sameFiles, differences } = await verifyPath(session, path, what, {
+  const { cid, sameFiles, differences } = await createContent(session).verify(path, what, {
     hidden: command.opts<{ hidden?: boolean }>().hidden,
     onFile: (files) => out.live.show(() => `verifying: ${plural(files, 'file')}`),
     onDifference({ path: name, what }) {
@@ -71,7 +71,7 @@ async function verifyRemote(session: Session, what: string): Promise<number> {
   const client = await session.client()
   const onProgress = ({ blocks, bytes }: { blocks: number; bytes: number }): void =>
     out.live.show(() => `asking for proof: ${plural(blocks, 'block')}, ${size(bytes)}`)
-  const cid = await client.locate(await resolveState(what, client, signal), { signal })
+  const cid = await client.locate(await createContent(session).resolve(what), { signal })
   const result = await client.prove(cid, { signal, onProgress })
   out.result(result, () => proofText(result))
   const { byProofs, holders, wanted } = result

@@ -1,14 +1,5 @@
 /** The calls that a browser with local authority makes to this machine. */
-import {
-  type Context,
-  checkedEstimate,
-  defaultDestination,
-  exclusionsOf,
-  listStored,
-  redate,
-  restoreRemovedStates,
-  type Scheduler
-} from '@cairn/backup'
+import { createBackups, type Scheduler } from '@cairn/backup'
 import { phraseOf } from '@cairn/client'
 import type { LocalCallTable } from '@cairn/gateway/local'
 import { openHost } from '../session/host.ts'
@@ -32,31 +23,29 @@ export interface Machine {
   finished(): Promise<unknown>
 }
 
-/** The responses carry the outcomes, so a listing's remarks for a terminal are not needed. */
-const SILENT: Context['reporter'] = { info() {}, warn() {}, emit() {}, showsProgress: false }
-
 export async function openMachine(options: MachineOptions): Promise<Machine> {
   const { home, url, scheduler } = options
   const restores = await openRestores(options)
-  const contextOf = async (signal: AbortSignal): Promise<Context> => ({
-    ...(await openHost({ home, node: [url] })),
-    signal,
-    reporter: SILENT
-  })
+  // The host has no reporter, because the responses carry the outcomes.
+  const hostOf = async (signal: AbortSignal) => ({ ...(await openHost({ home, node: [url] })), signal })
+  const backupsOf = async (signal: AbortSignal) => createBackups(await hostOf(signal))
   const calls: LocalCallTable = {
-    ...correctionCalls({ home, contextOf, restart: options.restart }),
+    ...correctionCalls({ home, hostOf, restart: options.restart }),
     folders: ({ path }, signal) => listFolders(path, signal),
     measure: async (plan, signal) =>
-      checkedEstimate(await contextOf(signal), { ...plan, paths: absolutePaths(plan.paths) }),
+      (await backupsOf(signal)).estimate({ ...plan, paths: absolutePaths(plan.paths) }),
     exclusions: async ({ name, paths }, signal) => ({
-      exclude: await exclusionsOf(await contextOf(signal), name, paths.map(absolutePath))
+      exclude: await (await backupsOf(signal)).exclusions(name, paths.map(absolutePath))
     }),
     async phrase() {
       const { secret } = await ownSecret(home)
       return (await isPhraseUnseen(home)) ? { phrase: phraseOf(secret) } : {}
     },
     'confirm-phrase': () => recordPhraseSeen(home),
-    activity: async () => ({ ...(await scheduler.list(contextOf)), restores: restores.list() }),
+    activity: async () => ({
+      ...(await scheduler.list(() => hostOf(options.signal))),
+      restores: restores.list()
+    }),
     async schedule(plan) {
       const name = plan.isNew ? parseName(plan.name.trim().normalize('NFC')) : plan.name
       await scheduler.save({ ...plan, name, paths: absolutePaths(plan.paths) })
@@ -68,19 +57,19 @@ export async function openMachine(options: MachineOptions): Promise<Machine> {
     'remove-damaged': () => scheduler.removeDamaged(),
     // The page has asked the user.
     redate: async ({ name }, signal) =>
-      redate(await contextOf(signal), name, { async confirm() {}, onRedated() {} }),
-    stored: async (_, signal) => ({ backups: await listStored(await contextOf(signal)) }),
-    removed: async (_, signal) => ({ backups: await listRemoved(await contextOf(signal)) }),
+      (await backupsOf(signal)).redate(name, { async confirm() {}, onRedated() {} }),
+    stored: async (_, signal) => ({ backups: await (await backupsOf(signal)).cards() }),
+    removed: async (_, signal) => ({ backups: await listRemoved(await backupsOf(signal)) }),
     async 'bring-back'({ name }, signal) {
-      await restoreRemovedStates(await contextOf(signal), name)
+      await (await backupsOf(signal)).bringBack(name)
     },
-    browse: async (request, signal) => browse(await contextOf(signal), request),
-    search: async (request, signal) => search(await contextOf(signal), request),
+    browse: async (request, signal) => browse(await hostOf(signal), request),
+    search: async (request, signal) => search(await backupsOf(signal), request),
     versions: async ({ name, path }, signal) => ({
-      versions: await versionsOf(await contextOf(signal), name, path)
+      versions: await versionsOf(await backupsOf(signal), name, path)
     }),
-    destination: async (source, signal) => defaultDestination(await contextOf(signal), parseSource(source)),
-    restore: async (request, signal) => restores.start(await contextOf(signal), request),
+    destination: async (source, signal) => (await backupsOf(signal)).destination(parseSource(source)),
+    restore: async (request, signal) => restores.start(await backupsOf(signal), request),
     'stop-restore': ({ id }) => restores.stop(id),
     'dismiss-restore': ({ id }) => restores.dismiss(id)
   }

@@ -1,7 +1,7 @@
 /** The calls with which a browser corrects the answers of the first start. */
 import { randomUUID } from 'node:crypto'
 import { join } from 'node:path'
-import type { Context } from '@cairn/backup'
+import type { BackupHost } from '@cairn/backup'
 import { hideName } from '@cairn/blocks'
 import { diskSpace } from '@cairn/blocks/node'
 import { secretOf } from '@cairn/client'
@@ -24,15 +24,15 @@ export type Restart = (change: { after: Reconfiguration; before: Reconfiguration
 
 interface Options {
   home: string
-  contextOf(signal: AbortSignal): Promise<Context>
+  hostOf(signal: AbortSignal): Promise<BackupHost>
   restart: Restart | undefined
 }
 
 type Calls = Pick<LocalCallTable, 'may-use-phrase' | 'use-phrase' | 'computer' | 'configure'>
 
-export function correctionCalls({ home, contextOf, restart }: Options): Calls {
+export function correctionCalls({ home, hostOf, restart }: Options): Calls {
   const runId = randomUUID()
-  const clientOf = async (signal: AbortSignal) => (await contextOf(signal)).client()
+  const clientOf = async (signal: AbortSignal) => (await hostOf(signal)).client()
   return {
     async 'may-use-phrase'({ sample }, signal) {
       const present = await readSecret(home)

@@ -1,17 +1,7 @@
 /** A browser's restores. Each is `cairn restore --wait` in a child process, and outlasts the page. */
 import { randomUUID } from 'node:crypto'
-import { mkdir } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
-import {
-  type Context,
-  formerPlan,
-  type MachinesToSwitchOn,
-  machinesText,
-  type Part,
-  pathBelow,
-  planRestore
-} from '@cairn/backup'
-import { syncPaths } from '@cairn/blocks/node'
+import { type BackupTasks, type MachinesToSwitchOn, machinesText, type Part } from '@cairn/backup'
+import { pathBelow } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import type { LocalCalls, Progress, Restore } from '@cairn/gateway/local'
 import { EXIT } from '../output/failure.ts'
@@ -50,7 +40,7 @@ export interface Restores {
   /** Newest first. */
   list(): Restore[]
   start(
-    context: Context,
+    backups: BackupTasks,
     request: LocalCalls['restore']['request']
   ): Promise<LocalCalls['restore']['response']>
   stop(id: string): Promise<void>
@@ -92,20 +82,19 @@ export async function openRestores(options: Restoring): Promise<Restores> {
   }
   return {
     list: () => restores,
-    async start(context, request) {
+    async start(backups, request) {
       const source = parseSource(request)
       const { name, atMs, what } = source
-      const destination = { ...request, folder: absolutePath(request.folder) }
-      const { target, parts, conflicts } = await planRestore(context, source, destination)
-      const earlier = restores.find((one) => one.target === target && parseSource(one).what === what)
-      // A stopped restore has left more files than can be compared in time. It overwrites none unasked.
-      const isOnlyCutShort = conflicts?.paths.length === 0 && earlier?.status.type === 'stopped'
-      if (conflicts !== undefined && !isOnlyCutShort) return { conflicts }
-      const former = request.path.length === 0 ? await formerPlan(context, source, target) : undefined
-      context.signal.throwIfAborted()
-      for (const part of parts) await makeFolders(dirname(part.target))
+      const isSame = (one: Restore, target: string) => one.target === target && parseSource(one).what === what
+      const prepared = await backups.prepareRestore(source, {
+        ...request,
+        folder: absolutePath(request.folder),
+        wasStopped: (target) => restores.some((one) => isSame(one, target) && one.status.type === 'stopped')
+      })
+      if (prepared.conflicts !== undefined) return { conflicts: prepared.conflicts }
+      const { target, parts, formerPlan } = prepared
       const status = { type: 'running' } as const
-      begin({ ...request, id: randomUUID(), name, atMs, target, status, formerPlan: former }, parts)
+      begin({ ...request, id: randomUUID(), name, atMs, target, status, formerPlan }, parts)
       await save()
       return {}
     },
@@ -117,14 +106,6 @@ export async function openRestores(options: Restoring): Promise<Restores> {
     },
     finished: () => Promise.all([...running.values()].map(({ finished }) => finished))
   }
-}
-
-/** Durably, because the restore syncs only from its target's parent down. */
-async function makeFolders(path: string): Promise<void> {
-  const first = await mkdir(path, { recursive: true })
-  if (first === undefined) return
-  const names = pathBelow(dirname(first), path) ?? []
-  await syncPaths(names.map((_, depth) => join(dirname(first), ...names.slice(0, depth))))
 }
 
 /** @throws CairnError BAD_REQUEST */

@@ -1,5 +1,5 @@
 /** Listings of the stored backups for a browser: their states, folders, matching files and versions. */
-import { type Context, findFiles, listVersions, openPath, removedLockedStates } from '@cairn/backup'
+import { type BackupHost, type BackupTasks, createContent } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { type LocalCalls, listPath, type Source, type Version } from '@cairn/gateway/local'
@@ -7,8 +7,8 @@ import { type LocalCalls, listPath, type Source, type Version } from '@cairn/gat
 /** The most versions that a search returns. */
 const MATCHES_MAX = 200
 
-export async function listRemoved({ client, signal }: Context): Promise<{ name: string; states: number }[]> {
-  const removed = await removedLockedStates(await client(), signal)
+export async function listRemoved(backups: BackupTasks): Promise<{ name: string; states: number }[]> {
+  const removed = await backups.removedStates()
   return [...removed].map(([name, states]) => ({ name, states: states.length }))
 }
 
@@ -21,10 +21,10 @@ export function parseSource({ state, path }: Source): Source & { name: string; a
 }
 
 export async function browse(
-  context: Context,
+  host: BackupHost,
   { state, path, limit }: LocalCalls['browse']['request']
 ): Promise<LocalCalls['browse']['response']> {
-  const { cid, getBlock } = await openPath(context, parseSource({ state, path }).what)
+  const { cid, getBlock } = await createContent(host).open(parseSource({ state, path }).what)
   const { cid: _, entries, ...listing } = await listPath(cid, [], getBlock, { prefix: '', limit })
   return { ...listing, name: path.at(-1) ?? '', entries: entries.map(({ cid: __, ...entry }) => entry) }
 }
@@ -37,12 +37,12 @@ function versionOf(name: string, { path, size }: { path: string; size: number })
 }
 
 export async function search(
-  context: Context,
+  backups: BackupTasks,
   { name, text }: LocalCalls['search']['request']
 ): Promise<LocalCalls['search']['response']> {
   const versions: Version[] = []
   try {
-    for await (const file of findFiles(context, text, name)) {
+    for await (const file of backups.find(text, name)) {
       if (versions.length === MATCHES_MAX) return { versions, more: true }
       versions.push(versionOf(name, file))
     }
@@ -54,9 +54,9 @@ export async function search(
 }
 
 export async function versionsOf(
-  context: Context,
+  backups: BackupTasks,
   name: string,
   path: readonly string[]
 ): Promise<Version[]> {
-  return (await listVersions(context, [name, ...path].join('/'))).map((one) => versionOf(name, one))
+  return (await backups.versions([name, ...path].join('/'))).map((one) => versionOf(name, one))
 }

@@ -4,7 +4,7 @@
  */
 
 import { inspect } from 'node:util'
-import type { Context } from '@cairn/backup'
+import type { Reporter } from '@cairn/backup'
 import { CairnError } from '@cairn/core'
 import type { Command } from 'commander'
 import { withSelection } from '../output/advice.ts'
@@ -23,8 +23,9 @@ export interface GlobalOptions extends HostOptions {
   color?: boolean
 }
 
-export interface Session extends Host, Pick<Context, 'reporter'> {
+export interface Session extends Host {
   readonly out: Output
+  readonly reporter: Reporter
   /** Aborted by Ctrl-C, SIGTERM and --timeout, with the reason. */
   readonly signal: AbortSignal
   /** The same session, but it looks for its nodes again: they may have restarted on other ports. */

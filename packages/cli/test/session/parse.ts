@@ -1,4 +1,4 @@
-import { parseDagPath } from '@cairn/backup'
+import { parseDagPath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import * as fc from 'fast-check'
 import { suite } from 'uvu'

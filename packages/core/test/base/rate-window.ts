@@ -1,9 +1,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { meter } from '../../src/progress/meter.ts'
+import { rateWindow } from '../../src/base/rate-window.ts'
 
 test('the rate is steady when a block takes half a minute', () => {
-  const speed = meter()
+  const speed = rateWindow()
   for (let second = 0; second < 600; second++) {
     speed.add(Math.floor(second / 30) * 900_000, second * 1_000)
     assert.is(speed.perSecond(), second < 30 ? 0 : 30_000)
@@ -11,7 +11,7 @@ test('the rate is steady when a block takes half a minute', () => {
 })
 
 test('the rate covers the last few seconds, so a stall is visible', () => {
-  const speed = meter()
+  const speed = rateWindow()
   assert.is(speed.perSecond(), 0)
   for (let second = 0; second <= 10; second++) speed.add(second * 100, second * 1_000)
   assert.is(speed.perSecond(), 100)
@@ -20,7 +20,7 @@ test('the rate covers the last few seconds, so a stall is visible', () => {
 })
 
 test('the rate is right at thousands of readings a second', () => {
-  const speed = meter()
+  const speed = rateWindow()
   for (let i = 0; i <= 80_000; i++) speed.add(i < 20_000 ? i : 3 * i, i / 10)
   assert.is(Math.round(speed.perSecond()), 30_000)
 })

@@ -9,14 +9,14 @@ const STALL_FACTOR = 3
 /** Closer readings share a step, so that a window has few steps even at thousands of files a second. */
 const STEP_MS_MIN = 100
 
-export interface Meter {
+export interface RateWindow {
   /** Records the total done by `nowMs`. */
   add(done: number, nowMs: number): void
   /** Units per second over the window; 0 before two readings. */
   perSecond(): number
 }
 
-export function meter(): Meter {
+export function rateWindow(): RateWindow {
   /** The readings at which the total changed, each with the time since the previous one. */
   const steps: { done: number; atMs: number; gapMs: number }[] = []
   let latestMs = 0
