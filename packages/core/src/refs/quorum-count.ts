@@ -1,9 +1,9 @@
 /** The size of a name's quorum and how much of it is available, for failing fast and for error messages. */
 import type { PeerId } from '../base/block.ts'
 import { type Holders, isPeerOnline } from '../placement/holders.ts'
+import { rosterVoters } from './absence.ts'
 import { isRosterInForce } from './directory.ts'
 import { catchingUp } from './eligibility.ts'
-import { rosterVoters } from './quorum-read.ts'
 import { hasMajorities, registrarGroups } from './rules/directory.ts'
 import type { QuorumCount } from './rules/errors.ts'
 import type { Refs } from './state.ts'

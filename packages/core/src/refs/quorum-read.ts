@@ -1,24 +1,29 @@
 /**
- * Quorum reads, for callers and for drafting the next record. A linearizable read asks the nearest majority
- * of the voters, and all others as soon as one is late. A ref is only reported absent, or created, once a
- * majority of the directory's registrars has answered; until there is a directory, of its first voters.
+ * Quorum reads, for callers and for drafting the next record: their start, replies, timeouts and result.
+ * `read-queries.ts` chooses the nodes to ask, and `absence.ts` decides that a ref does not exist.
  */
 
 import type { PeerId } from '../base/block.ts'
-import { type Holders, isPeerOnline, onlineMembers } from '../placement/holders.ts'
-import { latencyScore, raiseLatency, recordLatency } from '../transfer/peer-load.ts'
+import { isPeerOnline } from '../placement/holders.ts'
+import { recordLatency } from '../transfer/peer-load.ts'
 import { recordGap, rtoMs } from '../transfer/rto.ts'
-import { firstConfiguration } from './configuration.ts'
-import { isDirectoryUnknown, isRosterInForce } from './directory.ts'
+import {
+  excludesSmallQuorum,
+  isLookupOutdated,
+  isUnknownToServer,
+  mustProveAbsence,
+  provesAbsence
+} from './absence.ts'
+import { isDirectoryUnknown } from './directory.ts'
 import { buildDraft, draftAfterRead } from './drafting.ts'
 import { eligibilityFor } from './eligibility.ts'
-import { friendsView, serversOf } from './friends.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
+import { currentVoters, isStillKnown, needsLookupAt, queryAction, queryMore, widen } from './read-queries.ts'
 import { announce } from './rollback-check.ts'
-import { hasMajorities, isRegistrar, registrarGroups } from './rules/directory.ts'
+import { hasMajorities } from './rules/directory.ts'
 import { maybeAcknowledged } from './rules/draft.ts'
 import { entryDigest, type RefEntry } from './rules/entry.ts'
-import { majorityOf, refId } from './rules/record.ts'
+import { refId } from './rules/record.ts'
 import { nextRetryMs, QUORUM_TIMEOUT_MS, RECHECK_MS } from './rules/update.ts'
 import { openChanges, unwantedChanges } from './rules/withdrawal.ts'
 import {
@@ -29,16 +34,7 @@ import {
   type RefEvent,
   type Refs
 } from './state.ts'
-import {
-  directoryRecord,
-  firstVoters,
-  knownRef,
-  learnersOf,
-  mayBeBehind,
-  onlineLearners,
-  replicasOf,
-  slotLearners
-} from './table.ts'
+import { knownRef, learnersOf, mayBeBehind } from './table.ts'
 
 /** Timeout of a read, ms. After it a majority is enough. */
 const READ_TIMEOUT_MS = 1_000
@@ -147,128 +143,6 @@ function countSelf(refs: Refs, context: RefContext, pending: QuorumRead): boolea
   return pending.own !== before
 }
 
-/** Asks the nodes that should know the ref, by what has been learned so far. */
-function queryMore(refs: Refs, context: RefContext, pending: QuorumRead): RefAction[] {
-  const { id, requestedAt } = pending
-  const { holders, nowMs } = context
-  const targets = onlineLearners(refs.table, holders, id)
-  const regular = regularVoters(refs, holders, pending)
-  targets.push(...regular.filter((peer) => isPeerOnline(holders, peer)))
-  if (mustProveAbsence(refs, pending)) {
-    const online = new Set(onlineMembers(holders))
-    const first = [...firstVoters(refs.table, holders, id), ...(rosterVoters(refs, id) ?? [])]
-    first.push(...startLookup(refs, pending))
-    targets.push(...first.filter((peer) => online.has(peer) && peer !== refs.table.self))
-  }
-  const others = [...new Set(targets)].filter((peer) => !requestedAt.has(peer))
-  const next = nearestMajority(refs, context, pending, others) ?? others
-  for (const peer of next) requestedAt.set(peer, nowMs)
-  const { request: token, known } = pending
-  return next.map((to) =>
-    isStillKnown(refs, pending) && known !== undefined
-      ? { type: 'send', to, message: { type: 'ref-check', token, id, digest: known.digest } }
-      : queryAction(refs, pending, to)
-  )
-}
-
-/** Among friends, the other nodes that would vote on an unknown ref in any slot: its owner and the server. */
-function regularVoters(refs: Refs, holders: Holders, { id, owner }: QuorumRead): PeerId[] {
-  const friends = friendsView(refs, holders)
-  if (friends === undefined || knownRef(refs.table, id)?.entry.best !== undefined) return []
-  const isOtherNode = owner !== undefined && owner !== refs.table.self && holders.standing.has(owner)
-  return isOtherNode ? [owner, ...serversOf(friends)] : serversOf(friends)
-}
-
-/**
- * Among friends, whether a ref of this node is unknown to itself, to the server, and to all others that were
- * asked. A node stores its own refs, so sleeping friends need not answer. That does not hold for those of a
- * sibling, which may have been created without the server.
- */
-function isUnknownToServer(refs: Refs, { holders }: RefContext, pending: QuorumRead): boolean {
-  const { id, owner, own, requestedAt, responders } = pending
-  const friends = friendsView(refs, holders)
-  if (friends === undefined || owner !== refs.table.self) return false
-  const { best, rivals = [] } = knownRef(refs.table, id)?.entry ?? {}
-  if (best !== undefined || rivals.length > 0 || own !== 'counts') return false
-  const hasResponded = (peer: PeerId) => responders.has(peer)
-  return serversOf(friends).some(hasResponded) && [...requestedAt.keys()].every(hasResponded)
-}
-
-/** An entry only learns, so it contains what it did when the read began, unless it has been evicted. */
-function isStillKnown({ table }: Refs, { id, known }: QuorumRead): boolean {
-  return known !== undefined && knownRef(table, id)?.entry === known.entry
-}
-
-/**
- * Returns the registrars. Under a new directory record they are all asked again, because a new one may have
- * answered before it had adopted the name.
- */
-function startLookup({ table }: Refs, pending: QuorumRead): PeerId[] {
-  const directory = directoryRecord(table)
-  if (directory === undefined) return []
-  const registrars = registrarGroups(directory).flat()
-  if (pending.lookup?.directoryHash === directory.hash) return registrars
-  pending.lookup = { directoryHash: directory.hash, answered: new Set() }
-  for (const peer of registrars.filter((one) => one !== table.self)) {
-    pending.requestedAt.delete(peer)
-    pending.responders.delete(peer)
-  }
-  return registrars
-}
-
-function queryAction(refs: Refs, pending: QuorumRead, to: PeerId): RefAction {
-  const { id, request: token, lookup } = pending
-  const message: RefMessage = needsLookupAt(refs, pending, to)
-    ? { type: 'ref-lookup', token, id, under: lookup?.directoryHash }
-    : { type: 'ref-query', token, id }
-  return { type: 'send', to, message }
-}
-
-function needsLookupAt(refs: Refs, pending: QuorumRead, peer: PeerId): boolean {
-  const directory = directoryRecord(refs.table)
-  return directory !== undefined && mustProveAbsence(refs, pending) && isRegistrar(directory, peer)
-}
-
-/** Whether this node has learned of a directory record since the read last asked. */
-function isLookupOutdated(refs: Refs, pending: QuorumRead): boolean {
-  return (
-    mustProveAbsence(refs, pending) && pending.lookup?.directoryHash !== directoryRecord(refs.table)?.hash
-  )
-}
-
-/**
- * The nearest voters that complete a majority with those already asked. Undefined if all must be asked: one
- * is late, there are too few, or the ref is unknown.
- */
-function nearestMajority(
-  refs: Refs,
-  context: RefContext,
-  pending: QuorumRead,
-  others: readonly PeerId[]
-): readonly PeerId[] | undefined {
-  if (pending.widenAtMs === undefined || mustProveAbsence(refs, pending)) return undefined
-  const group = currentVoters(refs, context, pending.id)
-  const covered = group.filter((peer) => pending.responders.has(peer) || pending.requestedAt.has(peer)).length
-  const missing = Math.max(0, majorityOf(group) - covered)
-  const voters = others.filter((peer) => group.includes(peer))
-  if (voters.length < missing) return undefined
-  return voters.sort((a, b) => latencyScore(refs.loads, a) - latencyScore(refs.loads, b)).slice(0, missing)
-}
-
-/** The current configuration, as far as is known. */
-function currentVoters({ table }: Refs, { holders }: RefContext, id: string): readonly PeerId[] {
-  return knownRef(table, id)?.entry.best?.record.electorate ?? slotLearners(table, holders, id)
-}
-
-/** Asks all remaining nodes, because one of the first is late. */
-function widen(refs: Refs, context: RefContext, pending: QuorumRead): RefAction[] {
-  pending.widenAtMs = undefined
-  for (const [peer, requestedMs] of pending.requestedAt) {
-    if (!pending.responders.has(peer)) raiseLatency(refs.loads, peer, context.nowMs - requestedMs)
-  }
-  return queryMore(refs, context, pending)
-}
-
 /** Ends a read, asks again, or extends the wait for slow voters that are online. */
 export function quorumReadTick(refs: Refs, context: RefContext, pending: QuorumRead): RefAction[] {
   const { nowMs, holders } = context
@@ -353,26 +227,6 @@ export function onUnchanged(refs: Refs, context: RefContext, from: PeerId, token
   })
 }
 
-/** Whether the read must prove that the ref does not exist. */
-function mustProveAbsence({ table, roster }: Refs, { id, latest, want }: QuorumRead): boolean {
-  const isExempt = want !== undefined && (roster === undefined || want.anew === true || want.recover === true)
-  return latest && !isExempt && knownRef(table, id)?.entry.best === undefined
-}
-
-/** The voters on the name's first record, online or not. Undefined in a public network. */
-export function rosterVoters({ roster, table }: Refs, id: string): readonly PeerId[] | undefined {
-  return roster && firstConfiguration(roster, id, table.replicas)
-}
-
-/** Whether too few nodes of the slot are silent to have committed a first record with max(3, N) voters. */
-function excludesSmallQuorum(refs: Refs, { holders }: RefContext, pending: QuorumRead): boolean {
-  const { table } = refs
-  const { id, responders, own } = pending
-  const voters = [...new Set([...firstVoters(table, holders, id), ...regularVoters(refs, holders, pending)])]
-  const silent = voters.filter((peer) => !responders.has(peer)).length + (own === 'counts' ? 0 : 1)
-  return silent < majorityOf(voters.slice(0, replicasOf(table, undefined)))
-}
-
 /**
  * Whether a majority of the current voters has answered or, for an unknown ref, enough nodes to rule out a
  * committed first record.
@@ -381,21 +235,6 @@ function isQuorum(refs: Refs, context: RefContext, pending: QuorumRead): boolean
   if (isUnknownToServer(refs, context, pending)) return true
   if (mustProveAbsence(refs, pending)) return !context.isIsolated && provesAbsence(refs, context, pending)
   return hasMajorities([currentVoters(refs, context, pending.id)], (peer) => pending.responders.has(peer))
-}
-
-function provesAbsence(refs: Refs, context: RefContext, pending: QuorumRead): boolean {
-  const { table } = refs
-  const { id, responders, lookup } = pending
-  if (refs.roster === undefined) return excludesSmallQuorum(refs, context, pending)
-  if (isDirectoryUnknown(refs) || isLookupOutdated(refs, pending)) return false
-  const directory = directoryRecord(table)
-  const registrars = directory === undefined ? [] : registrarGroups(directory)
-  const isSelf = (peer: PeerId) => peer === table.self && pending.own === 'counts'
-  if (!hasMajorities(registrars, (peer) => isSelf(peer) || lookup?.answered.has(peer) === true)) return false
-  // A registrar may know only the proposal of a name that its voters have long since committed.
-  const voters = (knownRef(table, id)?.entry.rivals ?? []).flatMap(({ record }) => record.voters)
-  const first = isRosterInForce(refs) ? [firstConfiguration(refs.roster, id, table.replicas)] : []
-  return hasMajorities([...voters, ...first], (peer) => isSelf(peer) || responders.has(peer))
 }
 
 function tryFinishRead(refs: Refs, context: RefContext, pending: QuorumRead, mayWait: boolean): RefAction[] {
