@@ -101,7 +101,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     needs: ['split'],
     edit: {
       file: 'node/src/internal-forks.ts',
-      find: 'if (kind !== undefined) await',
+      find: "if (type !== 'name' && type !== 'directory') await",
       put: 'if (false) await'
     }
   },
