@@ -18,7 +18,6 @@ publicHoistPattern:
   - "keyv"
   - "multiformats"
   - "playwright-core"
-  - "postject"
   - "typescript"
   - "unstorage"
   - "uvu"

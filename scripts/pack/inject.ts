@@ -1,13 +1,9 @@
 /** Single executable application: injects a folder of files into a Node binary. */
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { chmodSync, copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { build } from 'esbuild'
-
-/** The sentinel in Node's binary that postject flips to mark an injected application. */
-const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2'
-const SEGMENT = ['--macho-segment-name', 'NODE_SEA']
 
 export interface Injected {
   root: string
@@ -54,28 +50,18 @@ export async function inject({
   const contents = join(scratch, 'contents.json')
   writeFileSync(contents, JSON.stringify({ id: hash.digest('hex').slice(0, 16), files }))
   const assets = Object.fromEntries(paths.map((path) => [path, join(folder, path)]))
-  const [config, blob] = [join(scratch, 'sea.json'), join(scratch, 'blob')]
+  const config = join(scratch, 'sea.json')
   writeFileSync(
     config,
     JSON.stringify({
       main,
-      output: blob,
+      executable: binary,
+      output: out,
       disableExperimentalSEAWarning: true,
       assets: { contents, ...assets }
     })
   )
-  execFileSync(builder, ['--experimental-sea-config', config], {
-    stdio: ['ignore', 'ignore', 'pipe']
-  })
-  copyFileSync(binary, out)
-  chmodSync(out, 0o755)
-  // Injection invalidates the signature, and Apple silicon runs only signed code, so sign again below.
-  if (isMac) execFileSync('codesign', ['--remove-signature', out])
-  const postject = join(root, 'node_modules', '.bin', 'postject')
-  const how = ['NODE_SEA_BLOB', blob, '--sentinel-fuse', FUSE, ...(isMac ? SEGMENT : [])]
-  execFileSync(postject, [out, ...how], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-    shell: process.platform === 'win32'
-  })
-  if (isMac) execFileSync('codesign', ['--sign', '-', out])
+  execFileSync(builder, ['--build-sea', config], { stdio: ['ignore', 'ignore', 'pipe'] })
+  // Injection invalidates the signature, and Apple silicon runs only signed code.
+  if (isMac) execFileSync('codesign', ['--force', '--sign', '-', out])
 }

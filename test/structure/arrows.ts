@@ -10,7 +10,6 @@ import { ARROWS, filesBelow, manifestOf, none, PACKAGES, ROOT, textOf } from './
 const TOOLS = new Set([
   '@biomejs/biome',
   'c8',
-  'postject',
   'esbuild',
   'typescript',
   '@types/aws4',
