@@ -246,6 +246,7 @@ export {
   applyMember,
   createHolders,
   type Holders,
+  isActingHolder,
   isAsleep,
   isFullEverywhere,
   isPeerOnline,

@@ -302,6 +302,13 @@ export function actingHolders(holders: Holders, slot: number, n: number): readon
   return acting
 }
 
+/** Where every member holds every slot, this computes no preference list. That suits a pass over all slots. */
+export function isActingHolder(holders: Holders, id: PeerId, slot: number, n: number): boolean {
+  const { placement, newcomers } = holders
+  if (placement.size <= n && newcomers.size === 0) return placement.has(id) && isPeerOnline(holders, id)
+  return actingHolders(holders, slot, n).includes(id)
+}
+
 /**
  * The acting holders, and a stand-in for each sleeper. A stand-in fetches none of the sleeper's blocks. It
  * takes the tombstones and records of the slot, so that deletions and names need not wait for the sleeper.

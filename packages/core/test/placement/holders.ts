@@ -3,6 +3,7 @@ import * as assert from 'uvu/assert'
 import {
   actingHolders,
   distrust,
+  isActingHolder,
   isFullEverywhere,
   mayFetch,
   onlineMembers,
@@ -170,6 +171,34 @@ holding('a distrusted member stays a holder, and the next member is added', () =
   assert.is(six.version, version, 'nothing changed')
   distrust(six, peer(b), false)
   assert.equal(actingHolders(six, SLOT, 3), [peer(a), peer(b), peer(c)])
+})
+
+holding('isActingHolder agrees with the list of acting holders, whatever the members do', () => {
+  type Change = (holders: ReturnType<typeof holdersOf>, member: number) => void
+  const changes: Change[] = [
+    () => {},
+    (holders, member) => become(holders, member, { state: 'dead' }),
+    (holders, member) => become(holders, member, { state: 'leaving' }),
+    (holders, member) => become(holders, member, { full: true }),
+    (holders, member) => become(holders, member, { capacity: 0, full: true }),
+    (holders, member) => distrust(holders, peer(member), true),
+    (holders, member) => {
+      holders.maySleep.add(peer(member))
+      become(holders, member, { state: 'dead' })
+    }
+  ]
+  const pairs = changes.flatMap((first) => changes.map((second) => [first, second]))
+  for (const size of [2, 3, 4]) {
+    for (const pair of pairs) {
+      const holders = holdersOf(size)
+      for (const [member, change] of pair.entries()) change(holders, member)
+      const ids = [0, 1, 2, 3, 4].map((i) => peer(i))
+      for (let slot = 0; slot < 20; slot++) {
+        const found = ids.filter((id) => isActingHolder(holders, id, slot, 3))
+        assert.equal(found, actingHolders(holders, slot, 3).toSorted())
+      }
+    }
+  }
 })
 
 holding.run()

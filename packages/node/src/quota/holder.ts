@@ -4,9 +4,9 @@
  */
 
 import {
-  actingHolders,
   type BlockKey,
   chargeOf,
+  isActingHolder,
   ownerOfClaim,
   type PeerId,
   shareWithSurplus,
@@ -54,7 +54,7 @@ export function createHolderQuotas(
 ): HolderQuotas {
   const isHeld = (slot: number): boolean => {
     const { id, core } = shell
-    return actingHolders(core.holders, slot, core.config.replicas).includes(id)
+    return isActingHolder(core.holders, id, slot, core.config.replicas)
   }
   const { refresh, basis } = scheduleRecounts(shell, { accounts, known, isHeld, saved })
   const currentShare = (): number => {

@@ -47,8 +47,7 @@ export class Unclaimed {
     const page: UnclaimedSlots = { slots: [], next: undefined, version: this.#version }
     if (since === this.#version) return page
     let blocks = 0
-    for (let slot = fromSlot; slot < SLOTS; slot++) {
-      if (this.#read(slot, VERSION) <= since) continue
+    for (const slot of this.#slotsChangedAfter(since, fromSlot)) {
       if (blocks >= limit) return { ...page, next: slot }
       page.slots.push(slot)
       blocks += this.blocksIn(slot)
@@ -66,6 +65,15 @@ export class Unclaimed {
   set(slot: number, { blocks, bytes }: UnclaimedTotal): void {
     const before = this.blocksIn(slot)
     if (blocks > 0 || before > 0) this.add(slot, blocks - before, bytes - this.#read(slot, BYTES))
+  }
+
+  *#slotsChangedAfter(version: number, fromSlot: number): Generator<number, void> {
+    for (let at = Math.floor(fromSlot / PAGE_SLOTS); at < this.#pages.length; at++) {
+      const page = this.#pages[at]
+      if (page === undefined) continue
+      for (let i = Math.max(0, fromSlot - at * PAGE_SLOTS); i < PAGE_SLOTS; i++)
+        if ((page[FIELDS * i + VERSION] as number) > version) yield at * PAGE_SLOTS + i
+    }
   }
 
   #read(slot: number, field: number): number {
