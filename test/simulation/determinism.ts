@@ -1,6 +1,7 @@
 // limit: 300 s
 // beside others
 /** A seed determines every message and every byte on the disks, whatever ran before it in the process. */
+import { createHash } from 'node:crypto'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compile } from './machine/bundle.ts'
@@ -8,8 +9,16 @@ import { takeCensus } from './oracle/census.ts'
 import { formNetwork, randomFiles, untilConnected } from './scenario/network.ts'
 import { type Simulation, simulate } from './scenario/simulate.ts'
 
+function digestOfDisks({ world }: Simulation): string {
+  const hash = createHash('sha256')
+  for (const { disk } of world.machines) disk.addTo(hash)
+  return hash.digest('hex')
+}
+
 /** Uses the CLI, S3, the library, the bulk port, worker threads and a restart after a power cut. */
 async function tour(sim: Simulation) {
+  const messages = createHash('sha256')
+  sim.world.messages = messages
   const [server, home] = [sim.host('server'), sim.host('home', { router: sim.router() })]
   await formNetwork(sim, [
     [server, '--capacity 32MiB --replicas 2'],
@@ -27,7 +36,7 @@ async function tour(sim: Simulation) {
   assert.is(`${(await server.s3('GET', '/bkt/key')).body}`, 'acknowledged')
   const photo = await home.withClient('get', async (client) => (await client.get('photos/photo1')).bytes())
   assert.ok(files.photo1?.equals(photo))
-  return sim.digest()
+  return { messages: messages.copy().digest('hex'), disks: digestOfDisks(sim) }
 }
 
 const determinism = suite('determinism')
@@ -44,7 +53,7 @@ determinism(
 determinism('another seed leaves another disk', async () => {
   const start = async (sim: Simulation): Promise<string> => {
     await sim.host('alone').start('start --capacity 32MiB')
-    return sim.digest().disks
+    return digestOfDisks(sim)
   }
   assert.is.not(await simulate(1, start), await simulate(2, start))
 })

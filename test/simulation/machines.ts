@@ -1,5 +1,6 @@
 // beside others
 /** The simulated disks, sockets and processes fail as real ones do. Scenarios rely on that. */
+import { generateKeyPairSync } from 'node:crypto'
 import { once } from 'node:events'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -17,6 +18,7 @@ import {
 } from './machine/machine.ts'
 import { requireOf } from './machine/modules.ts'
 import { netOf } from './machine/net.ts'
+import { sign, verify } from './machine/signatures.ts'
 import { timersOf } from './machine/timers.ts'
 
 /** Enough power cuts to see every outcome. These seeds depend on no shipped code. */
@@ -185,6 +187,16 @@ machines('a call that is not simulated fails the run, even if the program catche
     await world.scheduler.sleep(1)
   })
   assert.match(await run.then(String, String), 'uptime of node:os is not simulated')
+})
+
+machines('a remembered signature is valid only for its key and its data', () => {
+  const [own, other] = [generateKeyPairSync('ed25519'), generateKeyPairSync('ed25519')]
+  const data = Buffer.from('signed')
+  const signature = sign(null, data, own.privateKey)
+  assert.ok(verify(null, data, own.publicKey, signature))
+  assert.not(verify(null, data, other.publicKey, signature))
+  assert.not(verify(null, Buffer.from('forged'), own.publicKey, signature))
+  assert.not(verify(null, data, own.publicKey, signature.toReversed()))
 })
 
 machines.run()

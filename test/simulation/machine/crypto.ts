@@ -1,6 +1,7 @@
 /** `node:crypto` and Web Crypto with seeded randomness, and without the thread pool. */
 import crypto, { type KeyObject } from 'node:crypto'
 import type { Random } from './random.ts'
+import { sign, verify } from './signatures.ts'
 
 /** DER prefixes of the keys' 32 bytes (RFC 8410). */
 const PRIVATE_PREFIXES = {
@@ -11,8 +12,8 @@ const ED25519_PUBLIC_PREFIX = Buffer.from('302a300506032b6570032100', 'hex')
 
 /** The functions that are deterministic and synchronous. */
 const PURE = `createCipheriv createDecipheriv createHash createHmac createPrivateKey createPublicKey
-  createSecretKey diffieHellman getCiphers getHashes hash hkdfSync KeyObject pbkdf2Sync scryptSync sign
-  timingSafeEqual verify`.split(/\s+/)
+  createSecretKey diffieHellman getCiphers getHashes hash hkdfSync KeyObject pbkdf2Sync scryptSync
+  timingSafeEqual`.split(/\s+/)
 
 type Encodings = Record<'privateKeyEncoding' | 'publicKeyEncoding', crypto.JwkKeyExportOptions>
 
@@ -28,9 +29,9 @@ const subtle = {
     return crypto.createPublicKey({ key, format: 'der', type: 'spki' })
   },
   exportKey: async (format: 'jwk', key: KeyObject) => key.export({ format }),
-  sign: async (_: string, key: KeyObject, bytes: Uint8Array) => crypto.sign(null, bytes, key),
+  sign: async (_: string, key: KeyObject, bytes: Uint8Array) => sign(null, bytes, key),
   verify: async (_: string, key: KeyObject, signature: Uint8Array, bytes: Uint8Array) =>
-    crypto.verify(null, bytes, key, signature)
+    verify(null, bytes, key, signature)
 }
 
 export function cryptoOf(random: Pick<Random, 'below' | 'bytes'>) {
@@ -48,6 +49,8 @@ export function cryptoOf(random: Pick<Random, 'below' | 'bytes'>) {
     ...Object.fromEntries(PURE.map((name) => [name, Reflect.get(crypto, name)])),
     ...webcrypto,
     webcrypto,
+    sign,
+    verify,
     randomBytes: random.bytes,
     randomFillSync: fill,
     randomInt: (a: number, b?: number) => (b === undefined ? random.below(a) : a + random.below(b - a)),

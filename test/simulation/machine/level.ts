@@ -21,7 +21,7 @@ interface LevelOptions {
 
 const lockHolders = new WeakMap<Inode, Process>()
 
-const keyOf = (key: Bytes): string => Buffer.from(key).toString('latin1')
+const keyOf = (key: Bytes): string => (Buffer.isBuffer(key) ? key : Buffer.from(key)).toString('latin1')
 const decode = (bytes: Buffer, encoding = 'utf8') => (encoding === 'utf8' ? `${bytes}` : Buffer.from(bytes))
 
 class Level {

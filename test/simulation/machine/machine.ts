@@ -1,5 +1,5 @@
 /** The state of the simulated world: its machines, their routers and lines, and their processes. */
-import { createHash, type Hash } from 'node:crypto'
+import type { Hash } from 'node:crypto'
 import { runAs } from './context.ts'
 import { Disk } from './disk.ts'
 import { createRandom, type Random } from './random.ts'
@@ -22,8 +22,8 @@ export interface World {
   /** Draws latencies, the pieces of HTTP messages, and the effects of power cuts. */
   readonly random: Random
   readonly machines: Machine[]
-  /** Running hash of every delivered segment, with its time and its endpoints. */
-  readonly messages: Hash
+  /** If it is set, it receives every delivered segment, with its time and its endpoints. */
+  messages?: Hash
 }
 
 /** A NAT router. It translates the source of outgoing connections, and drops incoming ones. */
@@ -91,7 +91,7 @@ export interface Process {
 
 export function createWorld(seed: number): World {
   const random = createRandom(`${seed} world`)
-  return { seed, scheduler: new Scheduler(), random, machines: [], messages: createHash('sha256') }
+  return { seed, scheduler: new Scheduler(), random, machines: [] }
 }
 
 export interface MachineOptions {

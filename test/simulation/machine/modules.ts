@@ -45,19 +45,27 @@ function osOf({ machine }: Process) {
   }
 }
 
-/** Replaces each function of a built-in module that is not simulated by one that fails the run. */
-function guarded({ machine }: Process, name: string, simulated: object = {}): object {
+const builtInExports = new Map<string, [key: string, value: unknown][]>()
+
+/** Without those behind getters, some of which warn. */
+function exportsOf(name: string): [key: string, value: unknown][] {
   const real = globalThis.process.getBuiltinModule(`node:${name}`)
   if (real === undefined) throw errnoError('MODULE_NOT_FOUND', name)
-  const entries = Object.entries(Object.getOwnPropertyDescriptors(real)).map(([key, { value }]) => {
+  return Object.entries(Object.getOwnPropertyDescriptors(real)).map(([key, { value }]) => [key, value])
+}
+
+/** Replaces each function of a built-in module that is not simulated by one that fails the run. */
+function guarded({ machine }: Process, name: string, simulated: object = {}): object {
+  const module: Record<string, unknown> = Object.create(null)
+  for (const [key, value] of builtInExports.getOrInsertComputed(name, exportsOf)) {
     function refuse(): never {
       const error = new Error(`${key} of node:${name} is not simulated: add it to test/simulation/machine`)
       machine.world.scheduler.fail(error)
       throw error
     }
-    return [key, typeof value === 'function' ? refuse : value]
-  })
-  return { ...Object.fromEntries(entries), ...simulated }
+    module[key] = typeof value === 'function' ? refuse : value
+  }
+  return Object.assign(module, simulated)
 }
 
 /** @param shared the modules that are also globals */

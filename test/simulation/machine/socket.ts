@@ -211,9 +211,9 @@ export class Socket extends Duplex {
     const { segment } = this.#outbox.shift()!
     const [next] = this.#outbox
     if (next !== undefined) this.#transmit(next.arrivalMs - this.#nowMs, 0)
-    const header = `${this.#nowMs} ${this.#machine.name} ${this.localPort} ${peer.#machine.name} `
-    this.#machine.world.messages.update(header).update(segment)
-    for (const { traffic } of peer.#machine === this.#machine ? [] : [this.#machine, peer.#machine]) {
+    const [from, to] = [this.#machine, peer.#machine]
+    from.world.messages?.update(`${this.#nowMs} ${from.name} ${this.localPort} ${to.name} `).update(segment)
+    for (const { traffic } of to === from ? [] : [from, to]) {
       traffic.segments++
       traffic.bytes += typeof segment === 'string' ? 0 : segment.length
     }

@@ -1,5 +1,4 @@
 /** Runs a scenario in a fresh world. A failure lists the steps that led to it, and the nodes' last output. */
-import { createHash } from 'node:crypto'
 import { type Program, shippedProgram } from '../machine/bundle.ts'
 import {
   createMachine,
@@ -85,13 +84,6 @@ export class Simulation {
 
   timestamp(): string {
     return `${(this.world.scheduler.nowMs / SECOND).toFixed(1).padStart(9)} s`
-  }
-
-  /** Hashes of every message so far with its time, and of every disk. */
-  digest(): { messages: string; disks: string } {
-    const disks = createHash('sha256')
-    for (const { disk } of this.world.machines) disk.addTo(disks)
-    return { messages: this.world.messages.copy().digest('hex'), disks: disks.digest('hex') }
   }
 }
 
