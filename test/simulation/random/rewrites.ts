@@ -26,7 +26,9 @@ export async function rewriteDocuments(writer: Writer): Promise<void> {
   documents.beginRewrite(isPurged)
   oracle.beginUpload({ label, content: { files: {} } })
   const { exit, stderr } = await guarded(host, COMMAND, () => tryCommand(host, `${COMMAND} --yes`))
-  if (exit !== 0 && affected.length > 0 && isIntact && mustSucceed(run) && isEverybodyOn(run))
+  const isSound = affected.length > 0 && isIntact && mustSucceed(run) && isEverybodyOn(run)
+  // A fault can lose a block, but cannot make it malformed.
+  if (exit !== 0 && (isSound || stderr.includes('BAD_DAG')))
     throw new Violation('a sound network is available', `${DOCUMENTS} cannot be rewritten: ${stderr}`)
 
   const listed = (await listStates(host)) ?? []
