@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import zlib from 'node:zlib'
 import { CRC32, CRC32C, CRC64NVME } from './crc.ts'
 import { HashPool } from './pool.ts'
-import { isWasmCrc, loadWasmCrc, type WasmCrcName } from './wasm-crcs.ts'
+import type { WasmCrcName } from './wasm-crcs.ts'
 import type { HashWorker } from './worker.ts'
 import { type NodeSumName, type Sum, sumFactory } from './worker-main.ts'
 
@@ -28,11 +28,15 @@ export interface RunningSum {
 /** The CRC variants, by name. */
 export const CRCS = { crc32: CRC32, crc32c: CRC32C, crc64nvme: CRC64NVME } as const
 
+const isWasmCrc = (name: SumName): name is WasmCrcName => name === 'crc32c' || name === 'crc64nvme'
+
 const startSum = sumFactory({ createHash }, zlib)
 
 /** Resolves with a function that starts an inline checksum, for short inputs. */
 export async function loadSum(name: SumName): Promise<() => Sum> {
-  return isWasmCrc(name) ? await loadWasmCrc(name) : () => startSum(name)
+  if (!isWasmCrc(name)) return () => startSum(name)
+  const { loadWasmCrc } = await import('./wasm-crcs.ts') // 260 kB, which most commands do not need
+  return await loadWasmCrc(name)
 }
 
 /** Up to this size, a checksum costs the event loop little more than a message to a thread and back. */
@@ -46,7 +50,7 @@ export function openSum(name: SumName = 'md5'): RunningSum {
 }
 
 function openWasmCrc(name: WasmCrcName): RunningSum {
-  const sum = loadWasmCrc(name).then((start) => start())
+  const sum = loadSum(name).then((start) => start())
   return { add: async (bytes) => (await sum).update(bytes), end: async () => (await sum).digest() }
 }
 

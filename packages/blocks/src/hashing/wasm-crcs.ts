@@ -9,8 +9,6 @@ const CREATE = {
 }
 export type WasmCrcName = keyof typeof CREATE
 
-export const isWasmCrc = (name: string): name is WasmCrcName => Object.hasOwn(CREATE, name)
-
 /** A hasher has its own WebAssembly memory and tables, so all running sums of one CRC share it. */
 const hashers = new Map<WasmCrcName, Promise<IHasher>>()
 
