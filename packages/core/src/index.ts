@@ -475,7 +475,7 @@ export {
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
 export {
-  checkPlaceFor,
+  checkRefLimit,
   checkRefState,
   dropRef,
   isStoredBy,

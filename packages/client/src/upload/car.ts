@@ -61,18 +61,18 @@ export async function* blocksOfCar(
 }
 
 /**
- * Only blocks that links lead to are retained. Any other may be a target of the block whose links are unknown.
+ * A block that no known link leads to is not retained, although the opaque block may link to it.
  * @throws CairnError BAD_CAR
  */
 function checkAllReached(coverage: Completeness, opaque: CID): void {
   const unreached = coverage.unreached()
   if (unreached === 0) return
-  const cause = `Cairn cannot follow the links of ${opaque}, which has the codec 0x${opaque.code.toString(16)}`
+  const cause = `Cairn cannot follow the links of ${opaque} (codec 0x${opaque.code.toString(16)})`
   throw new CairnError(
     'BAD_CAR',
     `${counted(unreached, 'block')} of the CAR would not be retained: ${cause}`,
     {
-      hint: 'nothing was pinned; give the CAR a DAG-CBOR root that links to every block, or store it as a file with cairn put FILE'
+      hint: 'nothing was pinned; add a DAG-CBOR root that links to every block, or store the CAR as a file'
     }
   )
 }

@@ -32,7 +32,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { ensureRef, hasPlaceFor, knownRef, onlineLearners, ownerNodes, TABLE_FULL_TEXT } from './table.ts'
+import { canStoreRef, ensureRef, knownRef, onlineLearners, ownerNodes, TABLE_FULL_TEXT } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
 export function propose(
@@ -48,8 +48,8 @@ export function propose(
     } as const
     return [{ type: 'ref-updated', request, outcome }]
   }
-  // The node checks this before it claims any block, but concurrent updates may have taken the last places.
-  if (!hasPlaceFor(refs.table, record.id))
+  // The node checks this before it claims any block, but concurrent updates may have reached the limit since.
+  if (!canStoreRef(refs.table, record.id))
     return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason: TABLE_FULL_TEXT } }]
   const local = ensureRef(refs.table, record.id, true)
   const merged = mergeRecords(refs, context, local, [{ record, receipts: new Map() }])

@@ -209,13 +209,13 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
   return recent.get(toHex(sha256(record))) ?? claimedRefId(record, sha256)
 }
 
-export function hasPlaceFor({ stored, directoryId }: RefTable, id: string): boolean {
+export function canStoreRef({ stored, directoryId }: RefTable, id: string): boolean {
   return stored.size < REFS_MAX || stored.has(id) || id === directoryId
 }
 
 /** @throws CairnError FULL if the ref would exceed the limit */
-export function checkPlaceFor(table: RefTable, id: string): void {
-  if (!hasPlaceFor(table, id))
+export function checkRefLimit(table: RefTable, id: string): void {
+  if (!canStoreRef(table, id))
     throw new CairnError('FULL', `nothing was created: ${TABLE_FULL_TEXT}`, { hint: TABLE_FULL_HINT })
 }
 
@@ -239,7 +239,7 @@ export function ensureRef(table: RefTable, id: string, isStored: boolean): Local
     evictOldest(table.read, CACHED_REFS_MAX)
     return local
   }
-  checkPlaceFor(table, id)
+  checkRefLimit(table, id)
   table.read.delete(id)
   local.stored = true
   table.stored.set(id, local)

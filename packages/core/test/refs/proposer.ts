@@ -35,7 +35,7 @@ updating('of two proposals at one rank, one commits and the other is refused', (
   assert.is(propose(at, 1, other), 'refused')
 })
 
-updating('a node without a place for another ref fails only that update', () => {
+updating('a node at its limit of refs fails only the update that needs another', () => {
   const at = world(3)
   const record = draft(at, 0, 1) as RefRecord
   const { table } = at.refs[0] as Refs

@@ -5,7 +5,7 @@ import {
   bestRef,
   CairnError,
   checkInternalForksRetained,
-  checkPlaceFor,
+  checkRefLimit,
   checkRefName,
   DIRECTORY_NAME,
   type Draft,
@@ -261,7 +261,7 @@ export async function claimAndPropose(
   replicaChange?: ReplicaChange
 ): Promise<ActionOf<'ref-updated'>> {
   const { shell } = state
-  checkPlaceFor(shell.core.refs.table, record.id)
+  checkRefLimit(shell.core.refs.table, record.id)
   const best = bestRef(shell.core.refs, record.id)
   const last = replicaChange === undefined ? best : await replicaChange.onProposal(record, best)
   await shell.claims.claimProposal(record, last, added)
