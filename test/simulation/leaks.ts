@@ -15,6 +15,7 @@ import {
   randomFiles,
   switchOff,
   untilConnected,
+  untilNextSweep,
   untilOffline
 } from './scenario/network.ts'
 import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
@@ -53,7 +54,123 @@ async function formFriends(sim: Simulation) {
   return { server, ann, bob, cat, phrase }
 }
 
+/** Destroys the disk of a node while its command uploads `/scans`. Returns the files that have arrived. */
+async function loseDuringUpload(sim: Simulation, hosts: readonly Host[], lost: Host, command: string) {
+  const [first] = hosts as [Host]
+  const files = randomFiles(sim, 'scan', 1, 200_000)
+  lost.writeFiles('/scans', files)
+  const upload = lost.cairn(command, { exit: 137 })
+  while (takeCensus(hosts).copiesOf({ files }) === 0) await sim.world.scheduler.sleep(1)
+  lost.replaceDisk()
+  await upload
+  await untilOffline(sim, first, [lost])
+  await sim.sleep(REPLACEMENT_MS)
+  return files
+}
+
+async function formFour(sim: Simulation): Promise<[Host, Host, Host, Host]> {
+  const [a, b, c] = await formThree(sim)
+  const laptop = sim.host('laptop')
+  await join(laptop, a, FLAGS)
+  await untilConnected(sim, [a, b, c, laptop])
+  return [a, b, c, laptop]
+}
+
+/** Returns the copies that are left of the files. */
+async function sweepTwice(sim: Simulation, hosts: readonly Host[], files: Files): Promise<number> {
+  await untilNextSweep(sim)
+  await untilNextSweep(sim)
+  for (const host of hosts) await host.cairn('gc --now')
+  return takeCensus(hosts).copiesOf({ files })
+}
+
 const leaks = suite('leaks')
+
+leaks(
+  'fsck frees the first backup of a lost node, which no sweep does, and the backup can be made again',
+  () =>
+    simulate(SEED, async (sim) => {
+      const [a, b, c, laptop] = await formFour(sim)
+      const hosts = [a, b, c]
+      const backup = 'backup /scans --name scans --no-encrypt'
+      const files = await loseDuringUpload(sim, hosts, laptop, backup)
+      await a.cairn('fsck --repair', { exit: 6, prints: /laptop is offline/ })
+      await a.cairn('forget laptop')
+      assert.is(await sweepTwice(sim, hosts, files), 3, 'a forgotten node may return with the name')
+      assert.match(a.log.join('\n'), /the sweep has found \d+ claims? of no name.*cairn fsck --repair/)
+      await a.cairn('fsck', { exit: 7, prints: /\(no name\) +0 +0 +[1-9]/ })
+      await a.cairn('fsck --repair', { prints: /repaired$/ })
+      await untilFreed(sim, hosts, files)
+
+      b.writeFiles('/scans', files)
+      await b.cairn(backup)
+      await a.cairn('fsck', { prints: /no problems found$/ })
+      assert.is(await sweepTwice(sim, hosts, files), 3)
+      await b.cairn('backup rm scans --permanent')
+      await untilFreed(sim, hosts, files)
+    })
+)
+
+leaks('the sweep frees the upload of a lost node to an existing name, once that node is forgotten', () =>
+  simulate(SEED, async (sim) => {
+    const all = await formFour(sim)
+    const retained = randomFiles(sim, 'photo', 2, 2_000)
+    all[0].writeFiles('/scans', retained)
+    const put = 'put /scans --name scans --no-encrypt'
+    await all[0].cairn(put)
+    // The replacement of a voter would be a commit, which overtakes the upload.
+    const { stdout } = await all[0].cairn('ref get scans --latest --json')
+    const voters: string[] = JSON.parse(stdout).electorate.map(({ name }: { name: string }) => name)
+    const hosts = all.filter(({ name }) => voters.includes(name))
+    const [a, lost] = [hosts[0]!, all.find((host) => !hosts.includes(host))!]
+    const files = await loseDuringUpload(sim, hosts, lost, put)
+    assert.is(await sweepTwice(sim, hosts, files), 3, 'an offline node may resume its upload')
+    await a.cairn(`forget ${lost.name}`)
+    await sim.sleep(15 * SECOND)
+    await a.cairn('fsck', { exit: 7, prints: /scans +0 +0 +[1-9]/ })
+    assert.is(await sweepTwice(sim, hosts, files), 0)
+    assert.is(takeCensus(hosts).copiesOf({ files: retained }), 3)
+    await a.cairn('fsck', { prints: /no problems found$/ })
+  })
+)
+
+leaks('among friends, fsck frees a pin that a snapshot has undone, and it can be made again', () =>
+  simulate(SEED, async (sim) => {
+    const { server, ann, bob } = await formFriends(sim)
+    const hosts = [server, ann, bob]
+    const files = randomFiles(sim, 'photo', 2, 2_000)
+    ann.writeFiles('/photos', files)
+    const put = 'put /photos --name photos --only-cid --no-encrypt'
+    const { stdout: root } = await ann.cairn(put)
+    await sim.sleep(30 * SECOND)
+    await ann.shutDown()
+    const snapshot = ann.machine.disk.snapshot()
+    await ann.start('start')
+    await untilConnected(sim, hosts)
+    await sim.sleep(30 * SECOND)
+    // The pin claims the blocks before its record is proposed.
+    const before = storeBytesOf(server)
+    const pinning = ann.cairn(`pin add ${root}`, { exit: 137 })
+    while (storeBytesOf(server).equals(before)) await sim.world.scheduler.sleep(1)
+    ann.replaceDisk(snapshot)
+    await pinning
+    await ann.start('start')
+    await untilConnected(sim, hosts)
+    await sim.sleep(30 * SECOND)
+
+    await ann.cairn('rm photos --yes --permanent')
+    await bob.cairn('fsck --repair', { prints: /no problems found$/ })
+    await ann.cairn('fsck', { exit: 7, prints: /\(no name\) +0 +0 +[1-9]/ })
+    await ann.cairn('fsck --repair', { prints: /repaired$/ })
+    await untilFreed(sim, hosts, files)
+
+    await ann.cairn(put)
+    await ann.cairn(`pin add ${root}`)
+    await ann.cairn('rm photos --yes --permanent')
+    await ann.cairn('fsck', { prints: /no problems found$/ })
+    assert.is(await sweepTwice(sim, hosts, files), 3)
+  })
+)
 
 leaks('a crash between the claims of a commit and its vote leaks none of them', () =>
   simulate(SEED, async (sim) => {

@@ -160,6 +160,8 @@ export {
   LEAKS_MAX,
   type Leak,
   type LeakedClaim,
+  type LeakKind,
+  leakKindOf,
   leakTombstones,
   type SweepHistory,
   sweepDelayMs,
@@ -457,6 +459,7 @@ export { setBackOf } from './refs/rules/set-back.ts'
 export { isRemovedByFork, isUnseenPut, restating } from './refs/rules/stale-pins.ts'
 export {
   DIRECTORY_NAME,
+  FENCE_NAME_PREFIX,
   INVITE_NAME_PREFIX,
   type InternalRefKind,
   internalRefKind,

@@ -24,6 +24,7 @@ friends(
       'attendance',
       'charged-owners-2',
       'end-leak',
+      'fsck-is-creating',
       'fsck-look-up',
       'fsck-proof',
       'fsck-scan-owned',

@@ -19,7 +19,7 @@ const JUMP_DAYS = [0, SHORT_JUMP_DAYS, 31, SHORT_JUMP_DAYS, SHORT_JUMP_DAYS]
  */
 const LEASE_ROUNDS = [2, 3]
 
-/** The sweep ends the leaked claims of names and pins. Only claims without either need `fsck --repair`. */
+/** The sweep ends the leaked claims of names and pins. Only claims without a record need `fsck --repair`. */
 async function endNamelessClaims(host: Host): Promise<void> {
   const report: Partial<FsckReport> = JSON.parse((await host.cairn('fsck --json', { exit: 'any' })).stdout)
   const { problems = [] } = report

@@ -1,11 +1,10 @@
 /**
- * Rules of the consistency check: compares the names that reach a block with the claims on it. Every block
- * that a name retains needs a live claim of that name, and every live claim needs a name that retains its
- * block, unless a write or a collection is still in progress.
+ * Rules of the check for missing and unclaimed blocks: every block that a name retains needs a replica, and a
+ * live claim of that name. `leaks.ts` has the rules for the other direction.
  */
 import type { PeerId } from '../base/block.ts'
 import type { Crypto } from '../base/crypto.ts'
-import { claimantOf, isRefClaim, type Register } from '../claims/claim.ts'
+import { claimantOf, type Register } from '../claims/claim.ts'
 import { claimGroupOf } from '../refs/rules/claim-groups.ts'
 import { collectionHorizon } from '../refs/rules/horizon.ts'
 import { adoptedUploads } from '../refs/rules/pin-claims.ts'
@@ -24,19 +23,19 @@ export interface NameClaimants {
   readonly sequence: number
 }
 
-export interface CheckedBlock<N> {
+export interface CheckedBlock {
   /** Whether any node has a replica. */
   readonly held: boolean
   /** The claims of all nodes, merged. */
   readonly claims: readonly Register[]
-  readonly reachedBy: ReadonlyMap<N, Reach>
+  readonly reach: Reach
 }
 
-export type BlockFinding<N> =
-  /** `tombstone` is the name's own: a later record may have released the block. */
-  | { type: 'missing' | 'unclaimed'; name: N; tombstone: Register | undefined }
-  /** `uncommitted`: the claim is for an update that may still commit, so it must not be ended. */
-  | { type: 'leaked' | 'uncommitted'; name: N | undefined; claim: Register }
+export interface BlockFinding {
+  readonly type: 'missing' | 'unclaimed'
+  /** The name's own. A later record may have released the block. */
+  readonly tombstone: Register | undefined
+}
 
 export function claimantsOfName(record: RefRecord, owner: PeerId, sha256: Crypto['sha256']): NameClaimants {
   const { uploads, past, hasOwnClaims } = adoptedUploads(record, owner)
@@ -54,28 +53,16 @@ export function claimantsOfName(record: RefRecord, owner: PeerId, sha256: Crypto
   }
 }
 
-/** @param namesOf the names that a claimant belongs to */
-export function checkBlock<N extends NameClaimants>(
-  { held, claims, reachedBy }: CheckedBlock<N>,
-  namesOf: (claimant: string) => readonly N[]
-): BlockFinding<N>[] {
-  const findings: BlockFinding<N>[] = []
-  const byClaimant = new Map(claims.map((claim) => [claim.claimant, claim]))
-  for (const [name, reach] of reachedBy) {
-    if (reach === 'fork') continue // its blocks are claimed late, and only as far as they still exist
-    const own = name.protecting.flatMap((claimant) => byClaimant.get(claimant) ?? [])
-    if (held && own.some(({ live }) => live)) continue
-    const tombstone = own.find(({ live }) => !live)
-    // Raising `keep` retains earlier roots again, but not the blocks that were collected meanwhile.
-    if (reach === 'earlier' && !held && tombstone !== undefined) continue
-    findings.push({ type: held ? 'unclaimed' : 'missing', name, tombstone })
-  }
-  for (const claim of claims.filter(({ live }) => live)) {
-    const names = namesOf(claim.claimant)
-    if (names.some((name) => reachedBy.has(name))) continue
-    const [name] = names
-    const isAhead = isRefClaim(claim) && (name === undefined || claim.sequence > name.sequence)
-    findings.push({ type: isAhead ? 'uncommitted' : 'leaked', name, claim })
-  }
-  return findings
+/** Undefined if the block is in order. */
+export function checkBlock(
+  name: NameClaimants,
+  { held, claims, reach }: CheckedBlock
+): BlockFinding | undefined {
+  if (reach === 'fork') return undefined // its blocks are claimed late, and only as far as they still exist
+  const own = name.protecting.flatMap((claimant) => claims.find((one) => one.claimant === claimant) ?? [])
+  if (held && own.some(({ live }) => live)) return undefined
+  const tombstone = own.find(({ live }) => !live)
+  // Raising `keep` retains earlier roots again, but not the blocks that were collected meanwhile.
+  if (reach === 'earlier' && !held && tombstone !== undefined) return undefined
+  return { type: held ? 'unclaimed' : 'missing', tombstone }
 }

@@ -2,14 +2,16 @@
  * Rules of the sweep, which ends leaked claims: live claims on blocks that no record retains. It does not
  * depend on any node's memory of what it has claimed or must release.
  *
- * Invariant: a claim ends only on the evidence of its own name's final record, and with a tombstone that a
- * release for that record could have written. So the sweep cannot end the claim of a later update.
+ * Invariant: without the user's request, a claim ends only on the evidence of its own name's final record,
+ * and with a tombstone that a release for that record could have written. So the sweep cannot end the claim
+ * of a later update.
  */
 import type { BlockKey } from '../base/block.ts'
 import type { Change } from '../claims/claim.ts'
 import type { TreeClaims } from '../refs/rules/claims.ts'
 import { collectionHorizon } from '../refs/rules/horizon.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from '../refs/rules/pin-claims.ts'
+import { claimSequence } from '../refs/rules/retention.ts'
 import { MARK_COST_FACTOR } from './mark.ts'
 import type { Retention } from './retention.ts'
 
@@ -45,6 +47,31 @@ export function isReleasable(claim: LeakedClaim, { record, forks, damage }: Rete
   if (claim.kind === 'ref') return claim.id === record.id && claim.sequence <= collectionHorizon(record)
   const { uploads, past } = adoptedUploads(record, claim.owner)
   return uploads.includes(claim.id) ? record.root === undefined : past.includes(claim.id)
+}
+
+/**
+ * `unreleased`: the name's record has dropped the block. `abandoned`: the claim is for the next record, which
+ * was never committed. `orphaned`: no record accounts for the claim. The record may still exist, on a
+ * forgotten node or in a snapshot, so only `fsck --repair` ends such a claim.
+ */
+export type LeakKind = 'unreleased' | 'abandoned' | 'orphaned'
+
+/**
+ * The kind of leak that a claim on an unretained block is, provided that no write is using it. Undefined if
+ * the claim must stay.
+ * @param name undefined if no node has a record for the claim
+ */
+export function leakKindOf(claim: LeakedClaim, name: Retention | undefined): LeakKind | undefined {
+  if (name === undefined) return 'orphaned'
+  if (isReleasable(claim, name)) return 'unreleased'
+  const { record, forks, damage } = name
+  if (forks.length > 0 || damage === 'unaccepted') return undefined
+  // The pin relies on this upload, whose tombstones no collector checks against the pin's tree.
+  if (claim.kind !== 'ref') return 'orphaned'
+  if (claim.id !== record.id) return undefined
+  if (claim.sequence > claimSequence(record) + 1) return record.root === undefined ? 'orphaned' : undefined
+  // It takes an empty commit, which only the owner can sign, and which would renew a lifetime.
+  return claim.owner === record.owner && record.lifetimeMs === 0 ? 'abandoned' : undefined
 }
 
 /**

@@ -3,7 +3,14 @@ import { type BlockKey, type RefBody, type RefRecord, toHex } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createKeyFilter } from '../../src/gc/key-filter.ts'
-import { isReleasable, isSweepDue, leakTombstones, sweepDelayMs, wasSuspected } from '../../src/gc/leaks.ts'
+import {
+  isReleasable,
+  isSweepDue,
+  leakKindOf,
+  leakTombstones,
+  sweepDelayMs,
+  wasSuspected
+} from '../../src/gc/leaks.ts'
 import { describeRetention } from '../../src/gc/retention.ts'
 import { sha256 } from '../support/data.ts'
 import { OWNER, PHOTOS_ID, record } from '../support/refs.ts'
@@ -61,6 +68,18 @@ test("an upload's claim is released only once its pin no longer relies on it", (
     [UPLOAD, EARLIER_UPLOAD, 'c'.repeat(64)].map((id) => isReleasable(ofUpload(id), pin))
   assert.equal(releasable(photos({ metadata })), [false, true, false])
   assert.equal(releasable(photos({ metadata, root: undefined })), [true, true, false])
+})
+
+test('a claim is abandoned if it is for the next record, and orphaned if no record accounts for it', () => {
+  const kindsIn = (name: ReturnType<typeof photos> | undefined) =>
+    [2, 3, 4].map((sequence) => leakKindOf(ofName(sequence), name))
+  assert.equal(kindsIn(photos()), ['unreleased', 'abandoned', undefined])
+  assert.equal(kindsIn(photos({ root: undefined })), ['unreleased', 'abandoned', 'orphaned'])
+  assert.equal(kindsIn(photos({ lifetimeMs: DAY_MS })), ['unreleased', undefined, undefined])
+  assert.equal(kindsIn(photos({ root: undefined }, [record([])])), [undefined, undefined, undefined])
+  assert.equal(kindsIn(undefined), ['orphaned', 'orphaned', 'orphaned'])
+  const pin = photos({ metadata: entries({ pin: '1', uploads: UPLOAD }) })
+  assert.is(leakKindOf(ofUpload(UPLOAD), pin), 'orphaned', 'no nomination may end the claims of a live pin')
 })
 
 test("a name's tombstones have its horizon, and leave out what it retains", () => {

@@ -71,6 +71,11 @@ export async function refreshName({ refs }: NameReadDeps, name: ReadName): Promi
   else if (!hasSameRecords(name, { record: entry.best.record, forks: forksOf(entry) })) name.state = 'changed'
 }
 
+/** Whether its claims may differ from its record. A name with a lifetime loses them without a new one. */
+export function mayHaveReleased({ state, record }: ReadName): boolean {
+  return state !== 'stable' || record.lifetimeMs > 0
+}
+
 type Records = Pick<Retention, 'record' | 'forks'>
 
 export function hasSameRecords(one: Records, other: Records): boolean {

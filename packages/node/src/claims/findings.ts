@@ -15,7 +15,7 @@ import { PROOFS_MAX } from '../channels/frame.ts'
 import type { CheckedName } from './checked-names.ts'
 
 export type FindingsDeps = BlockScanDeps & KnownClaimsDeps
-export type Finding = Extract<BlockFinding<CheckedName>, { tombstone: unknown }> & ScannedBlock
+export type Finding = BlockFinding & ScannedBlock
 
 /** Asks the holders for the claims on these blocks, until one shows that a block is in order. */
 export async function findingsAmong(
@@ -31,10 +31,8 @@ export async function findingsAmong(
   const uncertain = new Set<BlockKey>()
   const judge = (some: readonly ScannedBlock[]): Finding[] =>
     some.flatMap(({ cid, key, held }) => {
-      const reachedBy = new Map([[name, reachOf(key)]])
-      return checkBlock({ held, claims: claims.get(key) ?? [], reachedBy }, () => []).flatMap((finding) =>
-        'tombstone' in finding && !(held && uncertain.has(key)) ? [{ ...finding, cid, key, held }] : []
-      )
+      const finding = checkBlock(name, { held, claims: claims.get(key) ?? [], reach: reachOf(key) })
+      return finding === undefined || (held && uncertain.has(key)) ? [] : { ...finding, cid, key, held }
     })
   const heads = await shell.store.knownHeads(blocks.map(({ key }) => key))
   for (const [i, { key }] of blocks.entries()) add(key, heads[i]?.claims ?? [])

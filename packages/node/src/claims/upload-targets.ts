@@ -7,6 +7,7 @@ import type { OpenUpload } from '../shell/direct-uploads.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Claimant } from '../shell/uploads.ts'
 import type { DirectJournals } from './direct-journals.ts'
+import { readFence } from './fences.ts'
 import { backupTitleOf, pinOf } from './pin-record.ts'
 import type { ClaimsState } from './state.ts'
 import { uploadFor } from './trees.ts'
@@ -44,7 +45,9 @@ export async function targetsOfUpload(
         { owner: shell.claimer.id, name: ref },
         { latest: true, leavesLog: true }
       )
-      return targetOf(shell, { name: ref, replicas }, latest)
+      const target = targetOf(shell, { name: ref, replicas }, latest)
+      if (target === undefined || latest?.root !== undefined) return target
+      return target.sequence > (await readFence(shell, target.id)) ? target : undefined
     } catch (error) {
       if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return undefined // the quorum may be back for the commit
       throw error

@@ -7,15 +7,15 @@ import {
   mergeClaims,
   type PeerId,
   type RefRecord,
+  type Register,
   SLOTS
 } from '@cairn/core'
 import { changeOf, type ReadDeps, readPeerClaim } from '../blocks/claim-versions.ts'
 import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
 import { listRecords } from '../names/record-listing.ts'
-import { ownKeyIds } from '../shell/own-keys.ts'
+import { ownKeyIds, sharesClaims } from '../shell/own-keys.ts'
 import { type ClusterProgress, callNodes, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { StoredBlock } from './ledger.ts'
 import {
   type Cursor,
   type FsckQuery,
@@ -24,8 +24,7 @@ import {
   RELEASE,
   type RpcDeps,
   SCAN,
-  SCAN_OWNED,
-  sharesClaims
+  SCAN_OWNED
 } from './rpc.ts'
 
 export type ClusterDeps = QueryDeps & RpcDeps & AllPeersDeps & ReadDeps & Pick<Shell, 'refs'>
@@ -35,12 +34,19 @@ const READ_MS = 30_000
 /** Attempts at a listing of names, whose timeout is short for a busy node. */
 const LISTINGS_MAX = 4
 
+export interface StoredBlock {
+  key: BlockKey
+  held: boolean
+  claims: readonly Register[]
+}
+
 export interface Cluster {
   /** Why the check lacks some node's part, one sentence each. Includes nodes that have joined meanwhile. */
   gaps(): string[]
   /** The records of all names, including removed ones. Among friends, only those of this node's user. */
   listNames(): Promise<RefRecord[]>
-  scan(onBlocks: (blocks: StoredBlock[]) => Promise<void>): Promise<void>
+  /** Each replica on each node. */
+  scan(): AsyncGenerator<StoredBlock[], void>
   lookUp(keys: readonly BlockKey[]): Promise<Map<BlockKey, StoredBlock>>
   /** The verified change that has made a claim. Undefined if no node has its proof. */
   changeBehind(key: BlockKey, claimant: string): Promise<Change | undefined>
@@ -107,12 +113,12 @@ export function clusterOf(shell: ClusterDeps): Cluster {
         return names.map(({ record }) => record)
       }
     },
-    async scan(onBlocks) {
+    async *scan() {
       for (let cursors = toAll<Cursor>({ slot: 0, after: undefined }); cursors.size > 0;) {
         const pages = await nextPages(cursors)
         cursors = new Map()
         for (const [peer, { blocks, next }] of pages) {
-          await onBlocks(blocks)
+          yield blocks
           if (next.slot < SLOTS) cursors.set(peer, next)
         }
       }

@@ -29,9 +29,9 @@ export async function withholdLockedBlocks(
     const gap: MarkGap = { reason: `a locked backup of ${owner} ${problem}`, claimants, isLimited: false }
     result.gaps.push({ ...gap, isAsleep })
   }
-  const findings: Findings = { reached: new Set(), unreadable: [] }
+  let findings: Findings
   try {
-    await findBelow(walk, scope, { reach: 'current', roots: scope.locks.map(({ root }) => root) }, findings)
+    findings = await findBelow(walk, scope, [['current', scope.locks.map(({ root }) => root)]])
   } catch (error) {
     if (walk.signal.aborted || !CairnError.is(error)) throw error
     addGap(`could not be read: ${error.message}`, false)

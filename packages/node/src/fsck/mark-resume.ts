@@ -7,7 +7,8 @@ import { keyOf } from '@cairn/blocks'
 import { type Candidates, ELECTORATE_MIN, type PeerId, verdictOf } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { hex, walkTrees } from '../blocks/tree-walk.ts'
-import { type MarkWalk, SLEEPING_MAX } from './mark-walk.ts'
+import type { MarkWalk } from './mark-walk.ts'
+import { SLEEPING_MAX } from './retained-walk.ts'
 
 /** After this time a mark begins again, because what it has missed may have been deleted since, ms. */
 const RESUMED_MS_MAX = 3 * 86_400_000

@@ -8,16 +8,13 @@ import {
   CairnError,
   type Candidate,
   type MarkGap,
-  type Reach,
   type RefRecord,
   type Retention,
   sleepingBlockOf,
   withhold
 } from '@cairn/core'
-import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import { type LostBlocksDeps, lostAmong } from '../blocks/lost-blocks.ts'
-import { hex, walkTrees } from '../blocks/tree-walk.ts'
 import {
   claimantsOf,
   hasSameRecords,
@@ -25,27 +22,16 @@ import {
   type ReadName,
   readName
 } from '../claims/checked-names.ts'
-import { reachesBelow, rootsByReach } from '../claims/trees.ts'
+import { rootsByReach } from '../claims/trees.ts'
 import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
 import { titleOf } from '../health/name-status.ts'
 import type { MarkScope } from './mark-scopes.ts'
+import { type RetainedWalk, type Trees, type UnreadableFolder, walkRetained } from './retained-walk.ts'
 
 export type MarkWalkDeps = NameReadDeps & LostBlocksDeps & AllPeersDeps
 
-/** Unreadable folders of one name after which its walk ends. Each costs a request to every node. */
-const UNREADABLE_MAX = 4_096
-/** The same including those on sleepers, which are a tenth of all folders on an ordinary night. */
-export const SLEEPING_MAX = 131_072
-
-export interface MarkWalk {
+export interface MarkWalk extends RetainedWalk {
   readonly shell: MarkWalkDeps
-  readonly signal: AbortSignal
-  /** The visited nodes, which the names of a scope share. */
-  readonly visited: ScratchSet
-  /**
-   * Raised when those must be visited again: for the next scope, and after the walk of an outdated record.
-   */
-  generation: number
 }
 
 export interface ScopeResult {
@@ -63,7 +49,7 @@ export interface ScopeResult {
 /** What the trees of one name contain. */
 export interface Findings {
   readonly reached: Set<Candidate>
-  readonly unreadable: { cid: CID; reach: Reach; error: CairnError }[]
+  readonly unreadable: UnreadableFolder[]
 }
 
 /** Withholds the candidates that the records of the scope reach. */
@@ -94,7 +80,7 @@ export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<Scope
 }
 
 async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, result: ScopeResult) {
-  let findings = await findCandidates(walk, scope, listed)
+  let findings = await findBelow(walk, scope, rootsByReach(listed))
   if (findings.reached.size === 0 && findings.unreadable.length === 0) return
 
   // A former voter may keep an old record for ever, and the blocks of such a record are rightly unclaimed.
@@ -102,7 +88,7 @@ async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, res
   const { record } = latest
   if (latest.state === 'stable' && !hasSameRecords(latest, listed)) {
     walk.generation++
-    findings = await findCandidates(walk, scope, latest)
+    findings = await findBelow(walk, scope, rootsByReach(latest))
   }
 
   const doubt = doubtOf(latest)
@@ -127,35 +113,16 @@ function doubtOf({ record: { name, lifetimeMs }, state }: ReadName): string | un
   return lifetimeMs > 0 ? `${titleOf(name)} needs them until it has expired on every node` : undefined
 }
 
-async function findCandidates(walk: MarkWalk, scope: MarkScope, name: Retention): Promise<Findings> {
-  const findings: Findings = { reached: new Set(), unreadable: [] }
-  for (const [reach, roots] of rootsByReach(name)) await findBelow(walk, scope, { reach, roots }, findings)
-  return findings
-}
-
-/** Adds the candidates and the unreadable folders below these roots to the findings. */
-export async function findBelow(
-  walk: MarkWalk,
-  { candidates }: MarkScope,
-  { reach, roots }: { reach: Reach; roots: readonly CID[] },
-  findings: Findings
-): Promise<void> {
-  const { shell, signal, visited } = walk
-  const reachOf = reachesBelow(reach, roots)
-  let missing = 0
-  // A fork may lack blocks, so other names must not rely on its walk.
-  const prefix = hex(walk.generation, 8) + hex(reach === 'fork' ? 1 : 0)
-  for await (const blocks of walkTrees({ reads: shell.reads.uncached }, roots, { visited, prefix, signal })) {
-    for (const { cid, readError } of blocks) {
-      if (readError !== undefined) {
-        if (sleepingBlockOf(readError) === undefined && ++missing > UNREADABLE_MAX) throw readError
-        if (findings.unreadable.length >= SLEEPING_MAX) throw readError
-        findings.unreadable.push({ cid, reach: reachOf(keyOf(cid)), error: readError })
-      }
+/** The candidates and the unreadable folders in these trees. */
+export async function findBelow(walk: MarkWalk, { candidates }: MarkScope, trees: Trees): Promise<Findings> {
+  const reached = new Set<Candidate>()
+  const unreadable = await walkRetained(walk, trees, (blocks) => {
+    for (const { cid } of blocks) {
       const candidate = candidates.get(keyOf(cid))
-      if (candidate !== undefined) findings.reached.add(candidate)
+      if (candidate !== undefined) reached.add(candidate)
     }
-  }
+  })
+  return { reached, unreadable }
 }
 
 async function gapBelow(

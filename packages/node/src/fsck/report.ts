@@ -1,16 +1,22 @@
 /** The result of a check, accumulated finding by finding in bounded memory. */
 import { cidOfKey, type FsckName, type FsckProblem, type FsckReport } from '@cairn/blocks'
-import { type BlockKey, counted, decodePin, fromRefName, type RefRecord } from '@cairn/core'
-import type { WalkedName } from './ledger-walk.ts'
+import { type BlockKey, CairnError, counted, decodePin, fromRefName, type RefRecord } from '@cairn/core'
+import type { CheckedName } from '../claims/checked-names.ts'
 
 /** Limits on the rows of a report, the example blocks per row, and the distinct failures of repairs. */
 const ROWS_MAX = 100
 const EXAMPLES_MAX = 5
 const FAILURES_MAX = 10
 
+export interface WalkedName extends CheckedName {
+  /** Whether the links of some block could not be read. */
+  isUnreadable: boolean
+}
+
 export interface Tally {
-  add(problem: FsckProblem, name: WalkedName | undefined, key: BlockKey): void
-  addFailure(message: string): void
+  add(problem: FsckProblem, record: RefRecord | undefined, key: BlockKey): void
+  /** Counts the repair of so many claims. If it fails, notes why, and resolves to false. */
+  repair(claims: number, work: () => Promise<unknown>): Promise<boolean>
   readonly counts: Pick<FsckReport, 'blocks' | 'pending' | 'unverified' | 'repaired' | FsckProblem>
   report(names: readonly WalkedName[], gaps: readonly string[]): FsckReport
 }
@@ -37,22 +43,30 @@ export function nameGaps(names: readonly WalkedName[]): string[] {
 
 export function createTally(): Tally {
   const counts = { blocks: 0, missing: 0, unclaimed: 0, leaked: 0, repaired: 0, pending: 0, unverified: 0 }
-  const rows = new Map<WalkedName | undefined, FsckName>()
+  const rows = new Map<string | undefined, FsckName>()
   const failures = new Set<string>()
   return {
     counts,
-    add(problem, name, key) {
+    add(problem, record, key) {
       counts[problem]++
-      if (!rows.has(name) && rows.size < ROWS_MAX) {
-        const title = name && { owner: name.record.owner, name: titleOf(name.record) }
-        rows.set(name, { ...title, missing: 0, unclaimed: 0, leaked: 0, examples: [] })
+      if (!rows.has(record?.id) && rows.size < ROWS_MAX) {
+        const title = record && { owner: record.owner, name: titleOf(record) }
+        rows.set(record?.id, { ...title, missing: 0, unclaimed: 0, leaked: 0, examples: [] })
       }
-      const row = rows.get(name)
+      const row = rows.get(record?.id)
       if (row === undefined) return
       if (row[problem]++ < EXAMPLES_MAX) row.examples.push({ problem, cid: cidOfKey(key, 'raw') })
     },
-    addFailure(message) {
-      if (failures.size < FAILURES_MAX) failures.add(`a repair failed: ${message}`)
+    async repair(claims, work) {
+      try {
+        await work()
+        counts.repaired += claims
+        return true
+      } catch (error) {
+        if (!CairnError.is(error)) throw error
+        if (failures.size < FAILURES_MAX) failures.add(`a repair failed: ${error.message}`)
+        return false
+      }
     },
     report(names, gaps) {
       const obstacles = [...gaps, ...failures]

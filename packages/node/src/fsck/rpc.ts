@@ -6,6 +6,7 @@ import {
   CairnError,
   claimantOf,
   type Decoded,
+  hex,
   list,
   optional,
   PART_BYTES_MAX,
@@ -23,7 +24,7 @@ import { within } from '../base/within.ts'
 import { ownerOf } from '../blocks/owners.ts'
 import { claimantsOf } from '../claims/checked-names.ts'
 import { isAmongFriends } from '../home/network.ts'
-import { ownKey, ownKeyIds } from '../shell/own-keys.ts'
+import { ownKeyIds, sharesClaims } from '../shell/own-keys.ts'
 import { type RpcQuery, serveQuery } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -158,6 +159,17 @@ export const PROOF = query({
 })
 
 /**
+ * Whether a node is creating this name, with claims of at most this sequence. Any answer also shows that the
+ * node reads fences, which one of `OLDEST_RELEASE` does not.
+ */
+export const IS_CREATING = query({
+  subject: 'fsck-is-creating',
+  request: struct({ id: hex(32), sequence: varint }),
+  response: bool,
+  serve: ({ claims }, target) => claims.uploads.has(target)
+})
+
+/**
  * Has a node end the claims that it knows to be unneeded. Responds with the claimants that it may still use
  * or end, unless it has not finished in time. The collectors of names go first, and all others in the last
  * round.
@@ -210,11 +222,6 @@ export function hasFsck({ claimer, network }: Pick<Shell, 'claimer' | 'network'>
   return claimer.shared || isAmongFriends(network)
 }
 
-/** Whether that node makes claims for the same user. */
-export function sharesClaims(shell: RpcDeps, peer: PeerId): boolean {
-  return shell.claimer.shared || ownKey(shell, peer) !== undefined
-}
-
 export function serveFsck(shell: RpcDeps): void {
   if (!hasFsck(shell)) return
   const serve = <Q, R>(query: FsckQuery<Q, R>) =>
@@ -223,6 +230,7 @@ export function serveFsck(shell: RpcDeps): void {
   else serve(SCAN_OWNED)
   serve(LOOK_UP)
   serve(PROOF)
+  serve(IS_CREATING)
   serveQuery(shell, RELEASE, async (request, from) => {
     // A new machine of the same user is unknown until the next exchange of keys.
     if (!sharesClaims(shell, from)) await shell.siblingSearch.exchangeKeys()

@@ -44,6 +44,7 @@ const NO_LOCKS: Locks = {
   list: () => [],
   of: () => [],
   isLocked: () => false,
+  lockedGroups: () => [],
   guardiansOf: () => undefined,
   async lift() {
     throw new CairnError('BAD_REQUEST', 'only a network of friends locks backups', {
@@ -110,6 +111,7 @@ export function createLocks(shell: LocksComponents, file: LockFile | undefined):
     list: () => active().map(viewOf),
     of: (owners) => activeOf(owners).map(viewOf),
     isLocked,
+    lockedGroups: () => [...new Set(ownLocks().map(({ group }) => group))],
     guardiansOf(owners) {
       const table = state.table()
       const others = activeOf(owners).filter(({ chain }) => ownKey(shell, chain.owner) === undefined)

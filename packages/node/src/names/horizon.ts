@@ -11,6 +11,8 @@ import {
 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
 import type { RefRequest } from '../api/refs.ts'
+import { ownKey } from '../shell/own-keys.ts'
+import type { RefName } from '../shell/reads.ts'
 import { hasOpenLog } from './log-headers.ts'
 import { readLatest } from './ref-reads.ts'
 import type { RefsState } from './ref-state.ts'
@@ -28,7 +30,7 @@ export async function raiseHorizon(
   const windowMs = horizonWindowMs(core.config)
   const metadata = withRaisedHorizon(record, entries, { nowMs: Date.now(), windowMs, sequence })
   const root = record.root && 'same'
-  await commitEmpty(state, record.name, { root, metadata, ifSequence: record.sequence })
+  await commitEmpty(state, record, { root, metadata, ifSequence: record.sequence })
 }
 
 /** See `NodeRefs.fenceUpload`. */
@@ -38,13 +40,19 @@ export async function fenceUpload(
 ): Promise<void> {
   const ref = { owner: state.shell.claimer.id, name }
   const record = await readLatest(state, ref, ({ best }) => best?.record)
-  if (record === undefined) await commitEmpty(state, name, { root: undefined, ifSequence: 0 })
+  if (record === undefined) await commitEmpty(state, ref, { root: undefined, ifSequence: 0 })
   else if (isAboveHorizon(record, sequence)) await raiseHorizon(state, record, sequence)
 }
 
-async function commitEmpty({ shell }: RefsState, name: string, request: RefRequest): Promise<void> {
+async function commitEmpty(
+  { shell }: RefsState,
+  { owner, name }: RefName,
+  request: RefRequest
+): Promise<void> {
+  const by = ownKey(shell, owner)
+  if (by === undefined) return
   try {
-    await shell.refs.set(name, { ...request, settle: true }, shell.claimer, { claimGroup: true })
+    await shell.refs.set(name, { ...request, settle: true }, by, { claimGroup: true })
   } catch (error) {
     if (!CairnError.is(error, 'REF_STALE') && !CairnError.is(error, 'REF_CONFLICT')) throw error
   }

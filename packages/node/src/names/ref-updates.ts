@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as delay } from 'node:timers/promises'
 import {
+  adoptedUploads,
   bestRef,
   CairnError,
   checkInternalForksRetained,
@@ -31,6 +32,7 @@ import {
 } from '@cairn/core'
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
+import { approachFence } from '../claims/fences.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { background } from '../shell/background.ts'
 import type { ReplicaChange } from '../shell/claims.ts'
@@ -204,6 +206,14 @@ export async function draftOf(
   const { draft } = await ask<'ref-drafted'>(state, { type: 'ref-draft', want })
   if (draft.type !== 'draft') return draft
   const before = draft.chain.at(-1)?.record
+  const empty = makesFirstClaims(state, want, draft)
+    ? await approachFence(state.shell, want, before)
+    : undefined
+  if (empty !== undefined) {
+    // A condition on the sequence has held, and does not guard against this commit.
+    const isConditional = want.ifSequence !== undefined && empty.root === undefined
+    return await draftOf(state, isConditional ? { ...want, ifSequence: empty.sequence } : want, updateOptions)
+  }
   if (updateOptions.hasMergedForks !== true) checkInternalForksRetained(before, draft.body)
   const isOpen = before !== undefined && hasOpenLog(state.shell, before)
   const retainsHeader = updateOptions.foldsLog === true || (isOpen && leavesLogIntact(want))
@@ -213,6 +223,16 @@ export async function draftOf(
   const next = retainsHeader ? body : withoutLogHeader(body)
   const update = { before, next, want }
   return { ...draft, body: await guardDraft(state.shell, update, updateOptions) }
+}
+
+/** Whether the draft creates a name or pin with claims of its own. */
+function makesFirstClaims(
+  { shell }: RefsState,
+  want: RefWant,
+  { body, chain }: Draft & { type: 'draft' }
+): boolean {
+  const isCreation = mayCreateName(want) && chain.at(-1)?.record.root === undefined
+  return isCreation && adoptedUploads(body, shell.claimer.id).uploads.length === 0
 }
 
 /** The draft, without what it has inherited from a name that was removed or has expired. */

@@ -11,6 +11,8 @@ export interface LockedStates {
 export interface Locks extends StateLocks, LockedStates {
   /** The locks of any of these keys. */
   of(owners: readonly PeerId[]): StateLock[]
+  /** The names of the claim groups in which the user has locked states. */
+  lockedGroups(): string[]
   /** The nodes that guard all backups of these keys. Undefined if this node's replicas protect no lock. */
   guardiansOf(owners: readonly PeerId[]): PeerId[] | undefined
   /** Learns the statements that these nodes have, by default the online ones. Never rejects. */

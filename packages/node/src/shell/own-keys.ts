@@ -18,3 +18,8 @@ export function ownKeyIds(shell: OwnKeysDeps): PeerId[] {
 export function ownKey(shell: OwnKeysDeps, id: PeerId): Claimer | undefined {
   return ownKeys(shell).find((key) => key.id === id)
 }
+
+/** Whether that node makes claims for the same user. */
+export function sharesClaims(shell: OwnKeysDeps, peer: PeerId): boolean {
+  return shell.claimer.shared || ownKey(shell, peer) !== undefined
+}

@@ -259,6 +259,48 @@ fsck(
 )
 
 fsck(
+  'the claims of a name without a record end unless it is being uploaded, and it can be created afterwards',
+  scoped(async (use) => {
+    const net = use(await openNodes(3))
+    const [a, b, c] = net.nodes as [CairnNode, CairnNode, CairnNode]
+    const { uploads, claims, claimer, crypto } = shellOf(b)
+    const idOf = (name: string) => refId({ owner: claimer.id, name }, crypto.sha256)
+    const [running, ...blocks] = blocksOf(4) as [Block, ...Block[]]
+    const open = claims.uploads.open({ id: idOf('running'), name: 'running', sequence: 1, replicas: 3 })
+    await open.put([running], {})
+    // A first upload, a name whose records are all lost, and one that had been recovered before that.
+    const lost = [1, 7, claimSequence({ epoch: 1, sequence: 9 })].map((sequence, i) => {
+      return { name: `lost-${i}`, sequence, block: blocks[i] as Block }
+    })
+    for (const { name, sequence, block } of lost) {
+      const claim = { kind: 'ref', id: idOf(name), sequence, live: true, by: claimer } as const
+      await uploads.put(uploadId(), [block], { claim })
+    }
+
+    const { rpcHandlers } = shellOf(c)
+    const answer = rpcHandlers.get('fsck-is-creating')
+    assert.ok(answer)
+    rpcHandlers.delete('fsck-is-creating')
+    const refused = await completeFsck(a, { repair: true })
+    assert.equal([refused.leaked, refused.repaired, refused.pending], [3, 0, 1], JSON.stringify(refused))
+    assert.match(refused.obstacles.join(), `${c.name} must be online and upgraded`)
+    rpcHandlers.set('fsck-is-creating', answer)
+    const { leaked, repaired, pending } = await completeFsck(a, { repair: true })
+    assert.equal({ leaked, repaired, pending }, { leaked: 3, repaired: 3, pending: 1 })
+
+    for (const { name, block } of lost) {
+      const upload = c.upload(uploadId())
+      await upload.put([block])
+      await c.refs.set(name, { root: block.cid, ifSequence: 0 }, ownerOf(c))
+      await upload.end()
+    }
+    assert.is((await assertConsistent(a)).pending, 1)
+    assert.is(await countHeld(net, [running, ...blocks]), 12)
+    await open.end(true)
+  })
+)
+
+fsck(
   'an open network refuses the check',
   scoped(async (use) => {
     const net = use(await openNodes(1, { create: { open: true, replicas: 1 } }))

@@ -10,6 +10,9 @@ export const DIRECTORY_NAME = '.cairn-directory'
 /** The prefix of the refs that record the use of single-use invites. They have no root either. */
 export const INVITE_NAME_PREFIX = '.cairn-invite-'
 
+/** The prefix of the refs that record which orphaned claims have ended. They have no root either. */
+export const FENCE_NAME_PREFIX = '.cairn-fence-'
+
 /** The prefix of the refs that hold trash entries. A number follows. Listings for users leave them out. */
 export const TRASH_NAME_PREFIX = '.cairn-trash-'
 
