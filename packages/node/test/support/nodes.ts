@@ -205,17 +205,25 @@ export function eventsOf(node: CairnNode): NodeEvent[] {
   return reported
 }
 
-/** Polls until the condition holds. */
+const PAUSE_MS_MIN = 50
+const PAUSE_MS_MAX = 2_000
+
+/**
+ * Polls until the condition holds. A check may be a whole collection or fsck, so in a long wait each pause is
+ * ten times as long as the check.
+ */
 export async function eventually(
   holds: () => Promise<boolean>,
   what: string | (() => string),
   limitMs = 60_000
 ): Promise<void> {
-  const endMs = Date.now() + limitMs
-  while (!(await holds())) {
-    if (Date.now() > endMs) {
+  const startedMs = performance.now()
+  for (let checkedMs = startedMs; !(await holds()); checkedMs = performance.now()) {
+    const [checkMs, waitedMs] = [performance.now() - checkedMs, performance.now() - startedMs]
+    if (waitedMs > limitMs) {
       throw new Error(`not within ${limitMs / 1_000} s: ${typeof what === 'string' ? what : what()}`)
     }
-    await new Promise((resolve) => setTimeout(resolve, 50))
+    const pauseMs = Math.max(PAUSE_MS_MIN, Math.min(10 * checkMs, waitedMs / 3, PAUSE_MS_MAX))
+    await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 }
