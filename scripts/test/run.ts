@@ -5,17 +5,8 @@
  * port or file. The next file gets the same worker only after such an end.
  */
 import { type ChildProcess, spawn } from 'node:child_process'
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  rmSync,
-  writeFileSync
-} from 'node:fs'
-import { constants, setPriority, tmpdir } from 'node:os'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { constants, setPriority } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
@@ -24,6 +15,7 @@ import type { TestFile } from './find.ts'
 import { isWorking, killAll, type Left, networkNamespaces, type Owner, processesOf } from './leaks.ts'
 import { inOwnNetwork } from './own-network.ts'
 import { type Assignment, END_LINE } from './protocol.ts'
+import { createScratchDirectory } from './scratch.ts'
 
 export interface RunOptions {
   root: string
@@ -106,8 +98,7 @@ export async function* runFiles(files: readonly TestFile[], options: RunOptions)
   let worker: Worker | undefined
   for (const [index, file] of files.entries()) {
     const startedMs = performance.now()
-    // Tests compare paths, and the temporary directory of macOS is behind a symbolic link.
-    const tmp = realpathSync(mkdtempSync(join(tmpdir(), 'cairn-t-')))
+    const tmp = createScratchDirectory(file.path)
     const assignment = assignmentOf(file, options, tmp)
     worker ??= startWorker(file, options, assignment.env)
     const owner = { pid: worker.child.pid ?? -1, tmp }
