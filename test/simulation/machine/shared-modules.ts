@@ -28,7 +28,7 @@ function sharedPaths({ inputs }: Metafile): Set<string> {
   return shared
 }
 
-/** esbuild starts each module with a comment that has its path, and gives all their variables distinct names. */
+/** esbuild starts each module with a comment that has its path, and names all their variables apart. */
 export function splitScopes(bundle: string, metafile: Metafile): Scopes {
   const paths = sharedPaths(metafile)
   const shared: string[] = []

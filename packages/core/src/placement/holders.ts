@@ -302,7 +302,7 @@ export function actingHolders(holders: Holders, slot: number, n: number): readon
   return acting
 }
 
-/** Where every member holds every slot, this computes no preference list. That suits a pass over all slots. */
+/** Where every member holds every slot, this computes no preference list. That suits a full pass. */
 export function isActingHolder(holders: Holders, id: PeerId, slot: number, n: number): boolean {
   const { placement, newcomers } = holders
   if (placement.size <= n && newcomers.size === 0) return placement.has(id) && isPeerOnline(holders, id)
