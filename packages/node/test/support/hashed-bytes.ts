@@ -10,7 +10,7 @@ const INPUT_BYTES_MIN = 16 * 1024
 interface HashJob {
   blocks?: { name: string; bytes: Uint8Array }[]
   stream?: number
-  algorithms?: { name: string }[]
+  algorithms?: string[]
   bytes?: Uint8Array
 }
 
@@ -40,7 +40,7 @@ export async function bytesHashedDuring(operation: () => Promise<unknown>): Prom
   }
   Worker.prototype.postMessage = function (job: HashJob, ...rest) {
     if (job.algorithms !== undefined) streams.set(job.stream, job.algorithms)
-    for (const { name } of streams.get(job.stream) ?? []) count(name, job.bytes)
+    for (const name of streams.get(job.stream) ?? []) count(name, job.bytes)
     for (const { name, bytes } of job.blocks ?? []) count(name, bytes)
     postMessage.call(this, job, ...rest)
   }
