@@ -6,8 +6,8 @@
 import type { Metafile } from 'esbuild'
 
 const SHAREABLE = /^(?:packages\/core|node_modules)\//
-/** Libraries with locks or registries in their modules, or that use the files or streams of their process. */
-const STATEFUL = /\/node_modules\/(?:commander|debug|mortice|zod)\//
+/** Libraries with locks in their modules, or that use the files or streams of their process. */
+const STATEFUL = /\/node_modules\/(?:commander|debug|mortice)\//
 /** A module of Node, or one that the simulation replaces. Both scopes get their own. */
 const SEAM = /^(?:imported-)?seam:/
 
