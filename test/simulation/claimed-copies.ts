@@ -147,4 +147,25 @@ test('in a private network a put stores a block that only sleepers have', () =>
     assert.equal(new Set(copiesOn([server], files)), new Set([1]))
   }))
 
+test('a pin relies on the copies of sleepers only if the nodes that may remove them will see it', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = ['a', 'b', 'c', 'd', 'e'].map((name) => sim.host(name))
+    const [first, ...others] = hosts as [Host, ...Host[]]
+    await formNetwork(
+      sim,
+      hosts.map((host) => [host, `${FLAGS} --max-offline 3d`])
+    )
+    const files = someFiles(sim)
+    first.writeFiles('/photos', files)
+    const { stdout: root } = await first.cairn('put /photos --name photos --only-cid')
+    await untilHealthy(sim, first)
+    await first.cairn('ls photos') // caches the folder
+
+    await switchOff(sim, others)
+    assert.ok(copiesOn([first], files).includes(0))
+    await first.cairn(`pin add ${root}`, { exit: 5, prints: /asleep/ })
+    await switchOn(sim, others.slice(0, 2))
+    await first.cairn(`pin add ${root}`)
+  }))
+
 test.run()

@@ -4,7 +4,8 @@
  * because the block is only on sleepers, or on stand-ins that have yet to hand it off.
  *
  * Invariant: a claim waits only if a sleeper's copy has another claim of the same user, and this node sends
- * no tombstone for a block while a claim on it waits. The copy therefore stays, whatever others remove.
+ * no tombstone for a block while a claim on it waits. The copy therefore stays, whatever other persons
+ * remove. `sleepers.ts` has the rule for the user's other nodes.
  */
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'

@@ -1,5 +1,8 @@
 /** What the inventories say about the copies on sleeping nodes. It needs no other subsystem. */
 import { isAsleep, sleepingStoringMembers } from '@cairn/core'
+import { offlineNodes } from '../shell/node-list.ts'
+import { sharesClaims } from '../shell/own-keys.ts'
+import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { Sleepers } from '../shell/sleep.ts'
 import { type ListedCopiesDeps, listedCopies, unlistedBlocks } from './copies.ts'
@@ -7,7 +10,9 @@ import { areAllHoldersAsleep, isListed } from './deferred-claims.ts'
 import type { SleepFiles } from './sleep-files.ts'
 import { isActive } from './state.ts'
 
-export function createSleepers(shell: ListedCopiesDeps & Pick<Shell, 'id'>, files: SleepFiles): Sleepers {
+type SleepersDeps = ListedCopiesDeps & Pick<Shell, 'id' | 'home'>
+
+export function createSleepers(shell: SleepersDeps, files: SleepFiles): Sleepers {
   const { table, deferred } = files
   const { core } = shell
   return {
@@ -25,7 +30,7 @@ export function createSleepers(shell: ListedCopiesDeps & Pick<Shell, 'id'>, file
       const copies = await listedCopies(shell, table, keys)
       return new Map([...copies].filter(([, { asleep }]) => asleep.length > 0))
     },
-    deferClaims: deferred.defer,
+    deferClaims: (request, copies) => deferred.defer(request, mayDeferClaims(shell) ? copies : new Map()),
     async deferTombstones(request) {
       if (!isActive(files)) return
       const copies = [...(await listedCopies(shell, table, request.keys))]
@@ -35,4 +40,14 @@ export function createSleepers(shell: ListedCopiesDeps & Pick<Shell, 'id'>, file
       await deferred.deferTombstones(request, keys)
     }
   }
+}
+
+/**
+ * Another node with the user's key can end the claim that a deferred one relies on. Only the mark protects
+ * the block then, so the new record must be where that mark looks. A pin needs no quorum, and may not be.
+ */
+function mayDeferClaims(shell: SleepersDeps): boolean {
+  const [online, offline] = [onlineNodes(shell), offlineNodes(shell)]
+  if (shell.claimer.shared) return online.length > offline.length
+  return online.length > 1 || !offline.some((peer) => sharesClaims(shell, peer))
 }
