@@ -168,4 +168,27 @@ test('a pin relies on the copies of sleepers only if the nodes that may remove t
     await first.cairn(`pin add ${root}`)
   }))
 
+test('a node that starts alone counts no copy that the others may have removed meanwhile', () =>
+  simulate(SEED, async (sim) => {
+    const hosts = ['laptop', 'a', 'b', 'c'].map((name) => sim.host(name))
+    const [laptop, ...others] = hosts as [Host, Host, ...Host[]]
+    await formNetwork(
+      sim,
+      hosts.map((host) => [host, `${FLAGS} --max-offline 3d`])
+    )
+    const files = randomFiles(sim, 'scan', 3, 4_000)
+    laptop.writeFiles('/scans', files)
+    const { stdout: root } = await laptop.cairn('put /scans --only-cid')
+    await untilHealthy(sim, laptop)
+    await sim.sleep(MINUTE) // the holders confirm their copies
+    await switchOff(sim, [laptop])
+    await others[0].cairn(`pin rm ${root} --permanent`)
+    await untilCollected(sim, files)
+
+    laptop.setLine({ isCut: true })
+    await laptop.start('start')
+    await untilOffline(sim, laptop, others)
+    await laptop.cairn('put /scans', { exit: 6, prints: /1\/3/ })
+  }))
+
 test.run()

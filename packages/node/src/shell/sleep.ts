@@ -57,6 +57,11 @@ export interface Sleepers {
   /** Has no entry for a block that no sleeper has confirmed. */
   sleepingCopies(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
   /**
+   * Whether this node has reached no other since its start, and one of them has the user's key. That node may
+   * have ended claims while this one was off.
+   */
+  isOutOfTouch(): boolean
+  /**
    * Journals claims on blocks that only sleepers have, under another claim of this node's user, and
    * tombstones that must follow such claims. They are delivered when a holder wakes. Returns the keys that
    * it has taken over.

@@ -1,5 +1,5 @@
 /** What the inventories say about the copies on sleeping nodes. It needs no other subsystem. */
-import { isAsleep, sleepingStoringMembers } from '@cairn/core'
+import { isAsleep, members, sleepingStoringMembers } from '@cairn/core'
 import { offlineNodes } from '../shell/node-list.ts'
 import { sharesClaims } from '../shell/own-keys.ts'
 import { onlineNodes } from '../shell/queries.ts'
@@ -30,6 +30,7 @@ export function createSleepers(shell: SleepersDeps, files: SleepFiles): Sleepers
       const copies = await listedCopies(shell, table, keys)
       return new Map([...copies].filter(([, { asleep }]) => asleep.length > 0))
     },
+    isOutOfTouch: () => members(core.membership).length <= 1 && isOwnNodeOffline(shell),
     deferClaims: (request, copies) => deferred.defer(request, mayDeferClaims(shell) ? copies : new Map()),
     async deferTombstones(request) {
       if (!isActive(files)) return
@@ -42,12 +43,15 @@ export function createSleepers(shell: SleepersDeps, files: SleepFiles): Sleepers
   }
 }
 
+function isOwnNodeOffline(shell: SleepersDeps): boolean {
+  return offlineNodes(shell).some((peer) => sharesClaims(shell, peer))
+}
+
 /**
  * Another node with the user's key can end the claim that a deferred one relies on. Only the mark protects
  * the block then, so the new record must be where that mark looks. A pin needs no quorum, and may not be.
  */
 function mayDeferClaims(shell: SleepersDeps): boolean {
-  const [online, offline] = [onlineNodes(shell), offlineNodes(shell)]
-  if (shell.claimer.shared) return online.length > offline.length
-  return online.length > 1 || !offline.some((peer) => sharesClaims(shell, peer))
+  const online = onlineNodes(shell).length
+  return shell.claimer.shared ? online > offlineNodes(shell).length : online > 1 || !isOwnNodeOffline(shell)
 }
