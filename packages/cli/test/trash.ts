@@ -256,4 +256,14 @@ trash('a purge names the command that frees what the earlier state retains', () 
   })
 )
 
+trash('the removal of a whole name is listed without amounts that its entry lacks', () =>
+  inBothScopes(async ({ folder, cairn, put }) => {
+    for (const name of ['intact', 'edited']) await put(join(folder, 'tree'), '--name', name)
+    for (const target of ['intact', 'edited/a.txt', 'edited']) assert.is((await cairn('rm', target)).exit, 0)
+    const { stdout } = await cairn('trash', 'ls')
+    assert.match(stdout, /intact +removed as a whole +- +2\.5 MB/)
+    assert.match(stdout, /edited +removed as a whole +- +- /)
+  })
+)
+
 trash.run()

@@ -68,10 +68,15 @@ async function list(session: Session, name: string | undefined): Promise<void> {
     entry.id,
     nameOf(entry),
     whatOf(entry),
-    count(entry.objects),
-    size(entry.bytes),
+    ...amountsOf(entry),
     momentText(entry.expiresMs)
   ])
+}
+
+/** The entry of a removal counts names and pins instead of files, and has no size for a bucket. */
+function amountsOf({ action, objects, bytes }: TrashEntry): [files: string, size: string] {
+  if (action !== 'remove') return [count(objects), size(bytes)]
+  return ['-', bytes === 0 ? '-' : size(bytes)]
 }
 
 function whatOf({ action, label, encrypted, names = [] }: TrashEntry): string {
