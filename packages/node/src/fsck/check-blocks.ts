@@ -13,6 +13,7 @@ import {
   type RefRecord
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import { serialQueue } from '../base/serial-queue.ts'
 import { addNew, hex, type TreeWalkDeps } from '../blocks/tree-walk.ts'
 import { claimantsOf, mayHaveReleased, readName, refreshName } from '../claims/checked-names.ts'
 import { type RestoreClaimsDeps, restoreClaims } from '../claims/restore-claims.ts'
@@ -45,10 +46,12 @@ interface BlockCheck extends Check<CheckBlocksDeps> {
   released?: Promise<unknown>
   /** Pins whose blocks the repair has all claimed again. */
   readonly repinned: Set<WalkedName>
+  /** Names that are walked at the same time must not both find a shared block uncounted. */
+  readonly counting: ReturnType<typeof serialQueue>
 }
 
 export async function checkBlocks(run: Check<CheckBlocksDeps>, records: readonly RefRecord[]): Promise<void> {
-  const check: BlockCheck = { ...run, repinned: new Set() }
+  const check: BlockCheck = { ...run, repinned: new Set(), counting: serialQueue() }
   const { shell, names, generations } = check
   // Each of the user's machines may have claimed a name's blocks.
   const claimants = (record: RefRecord) => claimantsOf(shell, record, ownKeyIds(shell))
@@ -84,7 +87,7 @@ async function checkName(check: BlockCheck, name: WalkedName, generation: number
   const checkBatch = async (): Promise<void> => {
     const some = batch.splice(0, LOOKUP_BLOCKS)
     const blocks = await addNew(set, some, ({ key }) => ENTRY.reached + hex(generation, 8) + key)
-    const uncounted = await addNew(set, blocks, ({ key }) => ENTRY.counted + key)
+    const uncounted = await check.counting(() => addNew(set, blocks, ({ key }) => ENTRY.counted + key))
     tally.counts.blocks += uncounted.length
     const suspects = await findingsAmong(check, name, blocks)
     if (suspects.length === 0) return

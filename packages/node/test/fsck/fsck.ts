@@ -346,4 +346,15 @@ fsck(
   })
 )
 
+fsck(
+  'a block that several names share is counted once',
+  scoped(async (use) => {
+    const [node] = use(await openNodes(3)).nodes as [CairnNode]
+    const { root, blocks } = await putName(node, 'first')
+    for (const name of ['second', 'third', 'fourth'])
+      await node.refs.set(name, { root: root.cid }, ownerOf(node))
+    assert.is((await completeFsck(node)).blocks, blocks.length)
+  })
+)
+
 fsck.run()
