@@ -31,7 +31,8 @@ export function createSleepers(shell: SleepersDeps, files: SleepFiles): Sleepers
       return new Map([...copies].filter(([, { asleep }]) => asleep.length > 0))
     },
     isOutOfTouch: () => members(core.membership).length <= 1 && isOwnNodeOffline(shell),
-    deferClaims: (request, copies) => deferred.defer(request, mayDeferClaims(shell) ? copies : new Map()),
+    deferClaims: (request, copies) =>
+      deferred.defer(request, copies.size > 0 && mayDeferClaims(shell) ? copies : new Map()),
     async deferTombstones(request) {
       if (!isActive(files)) return
       const copies = [...(await listedCopies(shell, table, request.keys))]
