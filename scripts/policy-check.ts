@@ -207,7 +207,7 @@ type Installed = Pick<Difference, 'isIncomplete'>
 async function copyBucket({ minio, client }: Servers): Promise<Installed> {
   const source = { bucket: Bucket, endpoint: minio, accessKeyId: 'root', secretAccessKey: SECRET }
   let isIncomplete = false
-  await client.importBucket(Bucket, {
+  await client.admin.importBucket(Bucket, {
     source,
     force: true,
     onFinding({ kind, message }) {

@@ -102,7 +102,7 @@ async function clientOf(name: string): Promise<Client> {
 
 const onEveryNode = <T>(call: (client: Client) => Promise<T>): Promise<T[]> =>
   Promise.all(HOMES.map(async (name) => call(await clientOf(name))))
-const collectNow = () => onEveryNode((client) => client.gc({ now: true }))
+const collectNow = () => onEveryNode((client) => client.admin.gc({ now: true }))
 const mostBlocks = async (): Promise<number> =>
   Math.max(...(await onEveryNode(async (client) => (await client.node()).usage.blocks)))
 

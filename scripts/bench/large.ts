@@ -156,7 +156,7 @@ async function replace(world: World, nodes: readonly Node[]): Promise<number> {
   progress('replacing a node', true)
   await kill([victim])
   await met([first, second])
-  await clientOf([first]).forget(victim.id)
+  await clientOf([first]).admin.forget(victim.id)
   const fresh = await startNode(world, 'n4', first)
   const all = [first, second, fresh]
   const [startedS, before] = [nowS(), cpuOf(all)]

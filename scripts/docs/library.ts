@@ -65,7 +65,7 @@ function membersOf(node: Node): readonly Node[] {
   return isInterfaceDeclaration(node) || isClassDeclaration(node) ? [...node.members] : []
 }
 
-/** Such as `interface Client extends AdminCalls`. */
+/** Such as `interface Admin extends NodeCalls`. */
 function headOf(node: Node): string {
   return signatureOf(node).replace(/ \{.*/, '')
 }

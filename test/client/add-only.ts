@@ -43,7 +43,7 @@ async function withAlbum(work: (album: Album) => Promise<void>): Promise<void> {
     })
     const files = await serveFiles(node, { port: 0 })
     closers.push(files.close)
-    const { token } = await node.client.tokens.add({ may: ['add:our album'] })
+    const { token } = await node.client.admin.tokens.add({ may: ['add:our album'] })
     const statusOf: Album['statusOf'] = async (at, { headers, ...request }) => {
       const response = await fetch(at, {
         ...request,
@@ -97,7 +97,7 @@ async function checkHiding({ node, api, guests: [guest] }: Album): Promise<void>
 
   await node.client.put('a file', { ref: 'note' })
   await node.client.putDir([{ path: 'a', content: 'x' }], { ref: 'folder' })
-  const { token } = await node.client.tokens.add({ may: ['add:note', 'add:folder'] })
+  const { token } = await node.client.admin.tokens.add({ may: ['add:note', 'add:folder'] })
   const adder = createClient({ url: api, token })
   assert.is((await failureOf(adder.bucket('note').put('b', 'x'))).code, 'FORBIDDEN')
   await adder.bucket('folder').put('b', 'x')
@@ -122,7 +122,7 @@ async function checkEncrypted({ node, api }: Album): Promise<void> {
   await createClient({ url: api, token: node.token, secrets: [newSeed()] })
     .bucket('diary')
     .create({ encrypt: true })
-  const { token } = await node.client.tokens.add({ may: ['add:diary'] })
+  const { token } = await node.client.admin.tokens.add({ may: ['add:diary'] })
   assert.is(
     (await failureOf(createClient({ url: api, token }).bucket('diary').put('a', 'private'))).code,
     'FORBIDDEN'

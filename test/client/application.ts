@@ -134,7 +134,7 @@ application(
       (client) => client.peers(),
       (client) => client.refs.list(),
       (client) => client.mirrors.list(),
-      (client) => client.digests(cid)
+      (client) => client.content.digests(cid)
     ]
     const counts: number[] = []
     for (const list of lists) {

@@ -117,7 +117,7 @@ client(
     assert.is(await (await cairn.get(`${cid}/b/c/deep.txt`)).text(), 'deep')
     assert.is((await failureOf(cairn.get(`${cid}/b/none`))).code, 'NOT_FOUND')
     assert.is((await failureOf(cairn.get(`${cid}/b`))).code, 'BAD_DAG')
-    const copy = await clientOf([[two.url, two.node]]).putDir(cairn.getTree(cid))
+    const copy = await clientOf([[two.url, two.node]]).putDir(cairn.content.getTree(cid))
     assert.is(copy.cid.toString(), cid.toString())
   })
 )
@@ -291,10 +291,10 @@ client(
     await cairn.pins.rm(cid, { name: 'x.txt' })
     assert.is((await failureOf(cairn.pins.rm(cid))).code, 'NOT_FOUND')
     const reported: unknown[] = []
-    await cairn.leave({ onProgress: (left) => reported.push(left) })
+    await cairn.admin.leave({ onProgress: (left) => reported.push(left) })
     assert.equal(reported, [{ blocks: 1, bytes: 1 }])
     assert.ok(node.stopped)
-    await cairn.stop()
+    await cairn.admin.stop()
   })
 )
 

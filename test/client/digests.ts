@@ -78,12 +78,12 @@ digests(
     const plain = await cairn.putDir(FILES, { digests: [] })
     assert.is(plain.digests, undefined)
     assert.equal(
-      (await all(cairn.digests(plain.cid))).map(({ digests }) => digests),
+      (await all(cairn.content.digests(plain.cid))).map(({ digests }) => digests),
       FILES.map(() => ({}))
     )
     const put = await cairn.putDir(FILES)
     assert.equal([`${put.cid}`, put.blocks, put.size], [`${plain.cid}`, plain.blocks, plain.size])
-    const found = await all(cairn.digests(put.cid))
+    const found = await all(cairn.content.digests(put.cid))
     assert.equal(
       found.map(({ path, size }) => [path.join('/'), size]),
       FILES.map(({ path, content }) => [path, content.length])
@@ -138,7 +138,7 @@ digests(
       for (let i = 0; i < 5_000; i++) yield { path: `${'x'.repeat(60)}${i}`, content: bytes(`${i}`) }
     }
     const { cid, blocks, pin } = await cairn.putDir(many())
-    const found = await all(cairn.digests(cid))
+    const found = await all(cairn.content.digests(cid))
     assert.is(found.length, 5_000)
     assert.ok(found.every(({ digests }) => digests.sha512?.length === 128))
     const record = await cairn.get(pin?.digests ?? '')
@@ -154,7 +154,7 @@ digests(
     await cairn.put(FILES[1]?.content as Uint8Array, { name: 'alone', digests: ['md5'] })
     const wanted = await digestsOf([FILES[1]?.content as Uint8Array])
     const positions = async (digest: string) =>
-      (await all(cairn.find(digest))).map(({ path, pin }) => `${pin.name} ${path}`).sort()
+      (await all(cairn.content.find(digest))).map(({ path, pin }) => `${pin.name} ${path}`).sort()
     assert.equal(await positions(`md5:${wanted.md5}`), ['alone alone', 'dir/ sub/big'])
     for (const name of ['sha1', 'sha256', 'sha512'] as const) {
       assert.equal(await positions(`${name}:${wanted[name]}`), ['dir/ sub/big'])
@@ -171,10 +171,10 @@ digests(
     const { cid } = await cairn.put(bytes('x'), { digests: [] })
     const { sha256, md5 } = await digestsOf([bytes('x')])
     assert.equal(
-      (await all(cairn.find(`sha256:${sha256}`))).map((found) => `${found.cid}`),
+      (await all(cairn.content.find(`sha256:${sha256}`))).map((found) => `${found.cid}`),
       [`${cid}`]
     )
-    assert.equal(await all(cairn.find(`md5:${md5}`)), [])
+    assert.equal(await all(cairn.content.find(`md5:${md5}`)), [])
   })
 )
 
@@ -184,7 +184,7 @@ digests(
     const pairs = [...MD5_PAIR.map((content, i) => ({ path: `md5-${i}`, content }))]
     pairs.push(...SHA1_PAIR.map((content, i) => ({ path: `sha1-${i}`, content })))
     const { cid } = await cairn.putDir(pairs)
-    const found = await all(cairn.digests(cid))
+    const found = await all(cairn.content.digests(cid))
     const of = (i: number): Digests => found[i]?.digests ?? {}
     assert.is(of(0).md5, '79054025255fb1a26e4bc422aef54eb4')
     assert.is(of(0).md5, of(1).md5)
@@ -200,7 +200,7 @@ digests(
       [`sha256:${of(3).sha256}`, ['sha1-1']]
     ] as const) {
       assert.equal(
-        (await all(cairn.find(digest))).map(({ path }) => path),
+        (await all(cairn.content.find(digest))).map(({ path }) => path),
         [...paths]
       )
     }
@@ -224,7 +224,7 @@ digests(
         () => cairn.stat(cid),
         () => cairn.getBlock(cid),
         () => cairn.pins.rm(cid),
-        () => all(cairn.digests(cid))
+        () => all(cairn.content.digests(cid))
       ]
       for (const call of calls) {
         const error = await failureOf(call())
@@ -260,7 +260,7 @@ digests(
       const sums = (await sumsOf(prefix)).join('\n')
       await cairn.putDir(FILES, { name: 'dir/', expect: { sums } })
       const { cid } = await cairn.putDir(FILES, { name: 'dir/', expect: { sums }, digests: ['md5'] })
-      assert.equal(Object.keys((await all(cairn.digests(cid)))[1]?.digests ?? {}).sort(), ['md5'])
+      assert.equal(Object.keys((await all(cairn.content.digests(cid)))[1]?.digests ?? {}).sort(), ['md5'])
     }
     const { md5, sha512 } = await digestsOf([bytes('one')])
     await cairn.put(bytes('one'), { expect: `md5:${md5}` })
@@ -312,7 +312,7 @@ digests(
       node.upload('0'.repeat(32)).finish(put.cid, { bytes: 4, blocks: 1, digests })
     await finish(record.cid)
     assert.equal((await cairn.stat(put.cid)).digests, {})
-    assert.equal(await all(cairn.find(`md5:${'0'.repeat(32)}`)), [])
+    assert.equal(await all(cairn.content.find(`md5:${'0'.repeat(32)}`)), [])
     await finish(put.cid) // no record at all
     assert.is((await failureOf(cairn.stat(put.cid))).code, 'BAD_DAG')
   })

@@ -71,7 +71,7 @@ async function withSite(body: (site: Site) => Promise<void>): Promise<void> {
       client: (options = {}) => createClient({ url: supplied.url, token: net.at(3).token, ...options }),
       async read(client) {
         let at = 0
-        for await (const entry of client.getTree(cid)) {
+        for await (const entry of client.content.getTree(cid)) {
           if (entry.type !== 'file') continue
           const pieces: Uint8Array[] = []
           for await (const piece of entry.content) pieces.push(piece.slice())

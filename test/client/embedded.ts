@@ -45,7 +45,7 @@ async function program(client: Client, name: string): Promise<unknown[]> {
     (await client.refs.list()).some((one) => one.name === name)
   )
   const car = await client.car.import(await client.car.export(tree.cid), { name: 'again' })
-  seen.push(`${car.cid}`, (await client.prove(first.cid)).blocks)
+  seen.push(`${car.cid}`, (await client.admin.prove(first.cid)).blocks)
   for (const one of [`tree of ${name}`, 'again']) await client.pins.rm(tree.cid, { name: one })
   await client.refs.rm(name)
   seen.push(await client.get(name).catch((error) => [error.code, CairnError.is(error)]))

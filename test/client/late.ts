@@ -41,7 +41,8 @@ late('the client receives progress during the work, and then the result', async 
     await received.promise // finish only after the client has received progress
     return REPORT
   }
-  const use = async (client: ReturnType<typeof createClient>) => assert.equal(await client.usage(), REPORT)
+  const use = async (client: ReturnType<typeof createClient>) =>
+    assert.equal(await client.admin.usage(), REPORT)
   await asking(node, use, (progress) => {
     if (progress.names !== undefined) received.resolve(progress)
   })
@@ -78,7 +79,7 @@ late('a result may be longer than a progress line', async () => {
     unread: 0
   }))
   node.usage = async () => ({ ...REPORT, names })
-  await asking(node, async (client) => assert.equal((await client.usage()).names, names))
+  await asking(node, async (client) => assert.equal((await client.admin.usage()).names, names))
 })
 
 late.run()

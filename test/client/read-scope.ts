@@ -41,7 +41,7 @@ test('without a token, a local client reads by CID and finds no name', () =>
 
 test('a token for one name reads, lists and watches that name, and finds no other', () =>
   withNames(false, async (node, url) => {
-    const { token } = await node.client.tokens.add({ may: ['read:our album', 'read:trips/2024'] })
+    const { token } = await node.client.admin.tokens.add({ may: ['read:our album', 'read:trips/2024'] })
     for (const page of [createClient({ url, token }), createClient({ url, token, secrets: [newSeed()] })]) {
       const album = page.bucket('our album')
       assert.is(await (await album.get('cat.jpg'))?.text(), 'a cat')
@@ -66,13 +66,13 @@ test('a token for one name reads, lists and watches that name, and finds no othe
 
 test("a restricted token's link ends with that token", () =>
   withNames(false, async (node, url) => {
-    const { id, token, expiresMs } = await node.client.tokens.add({
+    const { id, token, expiresMs } = await node.client.admin.tokens.add({
       may: ['read:our album'],
       lifetimeMs: 3_600_000
     })
     const link = await createClient({ url, token }).link('our album/cat.jpg')
     assert.equal([await (await fetch(link.url)).text(), link.untilMs], ['a cat', expiresMs])
-    await node.client.tokens.rm(id)
+    await node.client.admin.tokens.rm(id)
     assert.is((await fetch(link.url, { method: 'HEAD' })).status, 404)
   }))
 

@@ -96,7 +96,7 @@ buckets(
       'BAD_REQUEST',
       'it would be pinned for ever'
     )
-    assert.ok((await owner.usage()).names.some(({ name }) => name === 'link to diary/2024'))
+    assert.ok((await owner.admin.usage()).names.some(({ name }) => name === 'link to diary/2024'))
 
     await again.rm('x')
     await again.rm('nothing')

@@ -32,7 +32,7 @@ skipped(
       const put = await cairn.putDir([root, failing('a'), partlySent, good], { digests })
       assert.equal(node.calls.slice(-2), ['finish', 'end'])
       const names: string[] = []
-      for await (const file of cairn.digests(put.cid)) {
+      for await (const file of cairn.content.digests(put.cid)) {
         names.push(file.path.join('/'))
         if (digests.length > 0) assert.equal(file.digests, await digestsOf([full], digests))
       }

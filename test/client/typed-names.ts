@@ -10,7 +10,7 @@ test('a name with a space and a slash reads the same in every list', async () =>
     const { client } = node
     const typed = 'my pics/été'
     await client.refs.set(typed, (await client.put('hello')).cid)
-    const { names } = await client.usage()
+    const { names } = await client.admin.usage()
     assert.ok(names.some(({ name, kind }) => name === typed && kind === 'ref'))
     assert.is((await client.mirrors.add(typed)).name, typed)
     assert.is((await client.mirrors.list())[0]?.name, typed)

@@ -17,8 +17,8 @@ failover(
     const nodes = await world.network(3)
     const [first, second] = nodes as [Node, Node]
     const urls = nodes.map(({ url }) => url)
-    const restricted = await clientOf([first]).tokens.add({ may: ['read', 'put'] })
-    const code = (await clientOf([first]).page()).split('#sign-in=')[1]
+    const restricted = await clientOf([first]).admin.tokens.add({ may: ['read', 'put'] })
+    const code = (await clientOf([first]).admin.page()).split('#sign-in=')[1]
     const signedIn = await fetch(`${second.url}/v1/sign-in`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },

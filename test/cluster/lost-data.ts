@@ -73,7 +73,7 @@ for (const flags of [[], ['--encrypt']]) {
       const again = await backUp()
       assert.is(again.exit, 0, again.stderr)
       const client = clientOf(scope)
-      assert.is(await client.isEncrypted(await rootOf(scope, 'docs')), flags.length > 0)
+      assert.is(await client.content.isEncrypted(await rootOf(scope, 'docs')), flags.length > 0)
       await eventually(
         'only the old state is reported',
         60_000,

@@ -37,10 +37,12 @@ memory(
     const client = clientOf([node])
     const put = client.putDir(files(), { digests: [] })
     await expectModest(node, 'the put', () => put)
-    await expectModest(node, 'fsck', async () => assert.ok((await assertConsistent(client)).blocks >= FILES))
+    await expectModest(node, 'fsck', async () =>
+      assert.ok((await assertConsistent(client.admin)).blocks >= FILES)
+    )
     await expectModest(node, 'the removal', async () => client.pins.rm((await put).cid))
     await expectModest(node, 'the collection', async () => {
-      const { collected } = await client.gc({ now: true })
+      const { collected } = await client.admin.gc({ now: true })
       assert.ok(collected >= FILES, `${collected} blocks were collected`)
     })
   })

@@ -58,7 +58,7 @@ monitoring(
     await run('backup', 'schedule', gone, '--name', 'gone', '--every', '1s')
     await rm(gone, { recursive: true })
 
-    const key = await client.s3Keys.add()
+    const key = await client.admin.s3Keys.add()
     const s3Event = await eventually('S3 runs', READY_MS, () => node.events.find((one) => one.event === 's3'))
     const s3 = await s3ClientOf({ ...node, events: [{ event: 's3', url: plain(s3Event.url) }] }, key)
     await s3.send(new CreateBucketCommand({ Bucket: 'photos' }))

@@ -121,7 +121,7 @@ scrub(
     assert.equal([nowhere.exit, errorOf(nowhere).code], [4, 'NOT_FOUND'])
     const again = await world.restart(node)
     await met([again])
-    for await (const entry of clientOf([again]).getTree(cid)) {
+    for await (const entry of clientOf([again]).content.getTree(cid)) {
       if (entry.type === 'file') for await (const _ of entry.content);
     }
   })

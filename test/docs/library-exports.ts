@@ -28,7 +28,7 @@ const { missing, unused, ofCreateClient } = withLibrary(({ project, exports }) =
 const library = suite('library exports')
 
 library('the check follows parameters, results, members and base types, but not into libraries', () => {
-  for (const name of ['ClientOptions', 'Client', 'Bucket', 'KeyInfo', 'AdminCalls'])
+  for (const name of ['ClientOptions', 'Client', 'Bucket', 'KeyInfo', 'Admin'])
     assert.ok(ofCreateClient.includes(name), name)
   for (const name of ['CID', 'Promise', 'ClientParts']) assert.not(ofCreateClient.includes(name), name)
 })

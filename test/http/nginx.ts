@@ -100,7 +100,7 @@ test(
         const expected = kind === 'manual' ? 'succeeded' : 'client_max_body_size'
         assert.match(await outcomeOf(proxied.put(randomBytes(BODY.length))), expected)
       }
-      await s3Requests(proxies.s3, await client.s3Keys.add())
+      await s3Requests(proxies.s3, await client.admin.s3Keys.add())
       await zipDownloads(proxies.links, client, node)
     })
   })

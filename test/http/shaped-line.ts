@@ -82,7 +82,7 @@ async function startSite({ start, folder }: World, { name: netns, inner }: Space
   await command('s3', 'bucket', 'plain')
   await command('s3', 'bucket', 'encrypted', '--encrypt')
   const client = clientOf([node], { secrets: [Buffer.from(`${secret}`, 'hex')] })
-  const key = await client.s3Keys.add({ private: true })
+  const key = await client.admin.s3Keys.add({ private: true })
   return { node, client, s3: { endpoint: await s3Of(node), key, folder } }
 }
 

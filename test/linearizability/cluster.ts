@@ -44,7 +44,7 @@ export async function startCluster(world: World, hub: Hub, size: number): Promis
   const founder = clientOf([nodeOn(site, 0)])
   // An encrypting node creates the encryption key, and then a private S3 key.
   const key = await eventually('the first S3 key exists', SETTLE_MS, async () => {
-    return (await founder.s3Keys.list())[0]
+    return (await founder.admin.s3Keys.list())[0]
   })
   const invite = await founder.invite()
   const others = Array.from({ length: size - 1 }, (_, i) => i + 1)

@@ -134,7 +134,7 @@ async function joinThrough(cluster: Cluster, inviter: number): Promise<void> {
 
 async function leave(cluster: Cluster, machine: number): Promise<void> {
   const node = nodeOn(cluster, machine)
-  await insist(`${node.name} leaves`, async () => node.alive() && clientOf([node]).leave())
+  await insist(`${node.name} leaves`, async () => node.alive() && clientOf([node]).admin.leave())
   await eventually(`${node.name} exits`, SETTLE_MS, () => (node.alive() ? undefined : true))
   cluster.nodes[machine] = undefined
 }

@@ -110,7 +110,7 @@ recovery(
     assert.equal([verdict, ...new Set(nameProblems.map(({ problem }) => problem))], ['lost', 'lost'])
     assert.is((await run('recover', '--yes')).exit, 0, 'no loss is new')
 
-    const s3 = await s3ClientOf(survivor, await client.s3Keys.add())
+    const s3 = await s3ClientOf(survivor, await client.admin.s3Keys.add())
     const read = (Key: string) =>
       s3.send(new GetObjectCommand({ Bucket: 'photos', Key })).then(
         ({ Body }) => Body?.transformToString(),

@@ -194,7 +194,7 @@ const cutBy: (net: Hub, kind: Cut) => Fault =
 async function leave(node: Node): Promise<void> {
   await eventually(`${node.name} may leave`, LEAVE_MS, (report) =>
     clientOf([node])
-      .leave()
+      .admin.leave()
       .then(
         () => true,
         (error: unknown) => {

@@ -236,7 +236,7 @@ test('example: the visitors of a shared album see what the others add, and its o
   await withPage(site, async (page, { url, token }) => {
     const fromHere = (remote: string) => remote.replace('node.test', '127.0.0.1')
     const owner = createClient({ url: fromHere(url), token })
-    const visitor = await owner.tokens.add({ may: ['read:album', 'add:album'] })
+    const visitor = await owner.admin.tokens.add({ may: ['read:album', 'add:album'] })
     writeFileSync(join(site, 'node.json'), JSON.stringify({ url, token: visitor.token }))
     const other = await page.context().newPage()
     other.setDefaultTimeout(120_000)

@@ -44,7 +44,7 @@ async function exercise(world: World, program: string[]): Promise<void> {
   }
 
   const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
-    return (await clientOf([first]).s3Keys.list())[0]
+    return (await clientOf([first]).admin.s3Keys.list())[0]
   })
   const objects = new Map<string, Buffer>()
   const writer = await s3ClientOf(first, key)

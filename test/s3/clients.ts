@@ -124,7 +124,7 @@ clients(
   'the AWS SDK, rclone, the AWS CLI and restic work through every node',
   withNodes(async ({ network, folder }) => {
     const nodes = (await network(3, { flags: [...WITH_S3, '--repair-delay', '1s'] })) as Site['nodes']
-    const key = await clientOf(nodes).s3Keys.add()
+    const key = await clientOf(nodes).admin.s3Keys.add()
     // The first lists all buckets, and the last kills a node.
     for (const use of [useSdk, useRclone, useAwsCli, useRestic])
       await use({ nodes, key, folder: join(folder, use.name) })

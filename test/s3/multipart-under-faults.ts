@@ -49,7 +49,7 @@ async function createWorkload(cluster: Cluster, seed: number): Promise<Workload>
 
 async function collectOn(cluster: Cluster, machine: number): Promise<void> {
   try {
-    await clientOf([nodeOn(cluster, machine)]).gc({ now: true })
+    await clientOf([nodeOn(cluster, machine)]).admin.gc({ now: true })
   } catch (error) {
     if (!CairnError.is(error)) throw error // the node may be down or cut off
   }
@@ -86,7 +86,7 @@ async function assertIntact(
   { bucket, clients, random, retained }: Workload
 ): Promise<void> {
   for (const node of nodesOf(cluster))
-    await insist(`${node.name} collects`, () => clientOf([node]).gc({ now: true }))
+    await insist(`${node.name} collects`, () => clientOf([node]).admin.gc({ now: true }))
   assert.ok(retained.size > 0)
   for (const version of retained) {
     const command = new GetObjectCommand({ Bucket: bucket, Key: version.key, VersionId: version.id })
@@ -95,7 +95,7 @@ async function assertIntact(
     assert.is(ServerSideEncryption, 'AES256')
     assert.is(hash('sha256', await Body.transformToByteArray()), digestOf(version), version.id)
   }
-  const report = await completeFsck(clientOf(nodesOf(cluster)))
+  const report = await completeFsck(clientOf(nodesOf(cluster)).admin)
   assert.is(report.missing + report.unclaimed, 0, JSON.stringify(report))
   // The check of all claims repairs a miscount, and so hides it from the assertions above.
   const log = cluster.processes.flatMap(({ events }) => events.map((event) => JSON.stringify(event)))

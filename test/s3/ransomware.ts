@@ -67,7 +67,7 @@ test(
     })
     await met([right, wrong])
     await admin.bucket(Bucket).create()
-    const key = await admin.s3Keys.add({ buckets: [Bucket] })
+    const key = await admin.admin.s3Keys.add({ buckets: [Bucket] })
     const [backup, attacker] = [await s3For(right, key), await s3For(wrong, key, AHEAD_HOURS)]
     try {
       await backup.putBucketVersioning({ Bucket, VersioningConfiguration: { Status: 'Enabled' } })
@@ -82,7 +82,7 @@ test(
       await eventually('the next second begins', MEET_MS, () => second() > before || undefined)
 
       await attack(attacker)
-      await Promise.all([admin.gc(), clientOf([wrong]).gc()])
+      await Promise.all([admin.admin.gc(), clientOf([wrong]).admin.gc()])
       const target = join(world.folder, 'restored')
       const got = await cairn(['get', `${Bucket}@${before}`, '-o', target, '--home', right.home])
       assert.is(got.exit, 0, got.stderr)

@@ -24,7 +24,7 @@ const several = suite('several disks')
 /** Waits until the disks are in these states, are at rest, and hold this many blocks. */
 function settled(client: Client, states: string, blocks: number): Promise<true> {
   return eventually(`the disks are ${states}, with ${blocks} blocks`, SETTLE_MS, async (report) => {
-    const disks = await client.disks.list()
+    const disks = await client.admin.disks.list()
     report(JSON.stringify(disks))
     const held = disks.reduce((sum, disk) => sum + disk.blocks, 0)
     const isAtRest = disks.map(({ state, moving }) => (moving ? 'moving' : state)).join(' ') === states
@@ -79,7 +79,7 @@ async function play(world: World): Promise<void> {
     assert.is((await client.status()).usage.full, false)
 
     assert.is(await stateAfter('add', `${c}:40MiB`), 'ok')
-    await client.disks.drain(a)
+    await client.admin.disks.drain(a)
     await kill([node])
     node = await world.restart(node, {})
     assert.is(await stateAfter('drain', a), 'drained')

@@ -45,7 +45,7 @@ export async function tour(cairn: Cairn, options: { url: string; token: string }
   await encryption(cairn, client, options)
   await access(client)
   await health(client)
-  await client.stop()
+  await client.admin.stop()
   same([...uncalled], [])
   return 'the tour is complete'
 }
@@ -60,13 +60,13 @@ async function files(client: Client): Promise<void> {
     true
   )
   same((await client.stat(cid)).size, large.length)
-  const digest = `sha256:${(await client.digests(cid))[0]?.digests?.sha256}`
-  same((await client.find(digest)).length, 1)
+  const digest = `sha256:${(await client.content.digests(cid))[0]?.digests?.sha256}`
+  same((await client.content.find(digest)).length, 1)
   same(await codeOf(client.put('x', { expect: digest })), 'DIGEST_MISMATCH')
   const other = await client.put('blake', { hash: 'blake3' })
   const block = await client.getBlock(other.cid)
   same(new TextDecoder().decode(block), 'blake')
-  client.done(block)
+  client.content.release(block)
 
   const tree = await client.putDir([{ path: 'a/b.txt', content: 'b' }])
   same(
@@ -77,9 +77,9 @@ async function files(client: Client): Promise<void> {
     (await client.walk(tree.cid)).map(({ path }) => path.join('/')),
     ['', 'a', 'a/b.txt']
   )
-  same(`${(await client.putDir(client.getTree(tree.cid))).cid}`, `${tree.cid}`)
+  same(`${(await client.putDir(client.content.getTree(tree.cid))).cid}`, `${tree.cid}`)
   same(`${(await client.car.import(await client.car.export(tree.cid))).cid}`, `${tree.cid}`)
-  same(await (await client.get(await client.locate(`${tree.cid}/a/b.txt`))).text(), 'b')
+  same(await (await client.get(await client.content.locate(`${tree.cid}/a/b.txt`))).text(), 'b')
   const { url, untilMs } = await client.link(other.cid, { lifetimeMs: 3_600_000 })
   same([await (await fetch(url)).text(), untilMs <= Date.now() + 3_600_000], ['blake', true])
 
@@ -94,15 +94,14 @@ async function files(client: Client): Promise<void> {
 async function names(client: Client): Promise<void> {
   const [first, second] = [await client.put('first'), await client.put('second')]
   await client.refs.set('story', first.cid)
-  await client.spare('story', second.cid)
   await client.refs.set('story', second.cid, { ifMatch: first.cid })
   same(await (await client.get('story')).text(), 'second')
   same((await client.refs.get('story', { latest: true })).sequence, 2)
   same((await client.refs.list({ name: 'story' })).length, 1)
   same(`${(await client.refs.resolve('story@1')).root}`, `${first.cid}`)
-  same(`${await client.place('story')}`, `${second.cid}`)
-  same((await client.meant('story')).ref?.name, 'story')
-  same((await client.nameState('story'))?.encrypted, false)
+  same(`${await client.content.place('story')}`, `${second.cid}`)
+  same((await client.content.resolve('story')).ref?.name, 'story')
+  same((await client.content.nameState('story'))?.encrypted, false)
   same(await client.kept('never'), undefined)
   same((await client.refs.owners()).includes(await client.refs.owner()), true)
   for await (const { sequence } of client.refs.watch('story')) {
@@ -163,9 +162,9 @@ async function undo(client: Client): Promise<void> {
   same((await client.trash.list())[0]?.id, removed.id)
   for (const { id } of await client.trash.list()) await client.trash.purge(id)
   same(await client.trash.list(), [])
-  same(await client.locks.list(), [])
-  same(await codeOf(client.locks.lift('nobody')), 'BAD_REQUEST')
-  same((await client.salvage(await client.refs.get('plain'))).objects, [])
+  same(await client.admin.locks.list(), [])
+  same(await codeOf(client.admin.locks.lift('nobody')), 'BAD_REQUEST')
+  same((await client.admin.salvage(await client.refs.get('plain'))).objects, [])
 }
 
 async function encryption(
@@ -174,7 +173,7 @@ async function encryption(
   options: { url: string; token: string }
 ): Promise<void> {
   const { cid } = await client.put('private', { encrypt: true })
-  same(await client.isEncrypted(cid), true)
+  same(await client.content.isEncrypted(cid), true)
   same(await (await client.get(cid)).text(), 'private')
   const link = await client.share(cid)
   const guest = cairn.createClient({ ...options, secrets: [link.secret] })
@@ -193,20 +192,20 @@ async function encryption(
 }
 
 async function access(client: Client): Promise<void> {
-  await client.tokens.rm((await client.tokens.add({ may: ['put'] })).id)
-  same(await client.tokens.list(), [])
-  const s3Key = await client.s3Keys.add()
-  await client.s3Keys.setLabel(s3Key.id, 'app')
-  same((await client.s3Keys.list())[0]?.label, 'app')
-  await client.s3Keys.rm(s3Key.id)
-  same(await client.s3Keys.list(), [])
-  await client.origins.rm(await client.origins.add('https://example.org'))
-  same((await client.origins.list()).includes('https://example.org'), false)
+  await client.admin.tokens.rm((await client.admin.tokens.add({ may: ['put'] })).id)
+  same(await client.admin.tokens.list(), [])
+  const s3Key = await client.admin.s3Keys.add()
+  await client.admin.s3Keys.setLabel(s3Key.id, 'app')
+  same((await client.admin.s3Keys.list())[0]?.label, 'app')
+  await client.admin.s3Keys.rm(s3Key.id)
+  same(await client.admin.s3Keys.list(), [])
+  await client.admin.origins.rm(await client.admin.origins.add('https://example.org'))
+  same((await client.admin.origins.list()).includes('https://example.org'), false)
   const { cid } = await client.put('unwanted')
-  await client.refused.add([cid])
-  same((await client.refused.list()).length, 1)
-  await client.refused.rm([cid])
-  same((await client.page()).startsWith('http'), true)
+  await client.admin.refused.add([cid])
+  same((await client.admin.refused.list()).length, 1)
+  await client.admin.refused.rm([cid])
+  same((await client.admin.page()).startsWith('http'), true)
   same((await client.invite()).length > 40, true)
 }
 
@@ -220,19 +219,27 @@ async function health(client: Client): Promise<void> {
     [id]
   )
   same(
-    (await client.whatIf([`node:${name}`])).network.verdict,
-    (await client.safetyWithout([`node:${id}`])).verdict
+    (await client.admin.whatIf([`node:${name}`])).network.verdict,
+    (await client.admin.safetyWithout([`node:${id}`])).verdict
   )
-  same((await client.scrub()).damaged, 0)
-  same((await client.fsck()).problems, [])
-  const reports = [client.scrubNetwork(), client.prove(cid), client.usage(), client.gc(), client.lending()]
+  same((await client.admin.scrub()).damaged, 0)
+  same((await client.admin.fsck()).problems, [])
+  const reports = [
+    client.admin.scrubNetwork(),
+    client.admin.prove(cid),
+    client.admin.usage(),
+    client.admin.gc(),
+    client.admin.lending()
+  ]
   same(
-    (await Promise.all([...reports, client.outlook()])).every((report) => Object.keys(report).length > 0),
+    (await Promise.all([...reports, client.admin.outlook()])).every(
+      (report) => Object.keys(report).length > 0
+    ),
     true
   )
-  const [disk] = await client.disks.list()
-  same((await client.disks.add(String(disk?.path))).state, 'ok')
-  same(await client.disks.drain(String(disk?.path)).catch(({ code }) => code), 'BAD_CONFIG')
+  const [disk] = await client.admin.disks.list()
+  same((await client.admin.disks.add(String(disk?.path))).state, 'ok')
+  same(await client.admin.disks.drain(String(disk?.path)).catch(({ code }) => code), 'BAD_CONFIG')
   const signal = AbortSignal.abort()
   same(
     await client
@@ -244,27 +251,27 @@ async function health(client: Client): Promise<void> {
       ),
     true
   )
-  same(await codeOf(client.forget(id)), 'BAD_REQUEST')
+  same(await codeOf(client.admin.forget(id)), 'BAD_REQUEST')
   const source = {
     bucket: 'no bucket',
     endpoint: 'http://127.0.0.1:1',
     accessKeyId: 'a',
     secretAccessKey: 'b'
   }
-  same(await codeOf(client.importBucket('copy', { source })), 'BAD_REQUEST')
-  same(await codeOf(client.renewLeases()), 'BAD_REQUEST')
-  same(await codeOf(client.expel(id)), 'BAD_REQUEST')
+  same(await codeOf(client.admin.importBucket('copy', { source })), 'BAD_REQUEST')
+  same(await codeOf(client.admin.renewLeases()), 'BAD_REQUEST')
+  same(await codeOf(client.admin.expel(id)), 'BAD_REQUEST')
   same((await client.invite({ lifetimeMs: 1_000 })) === (await client.invite()), false)
   same(
-    (await client.revokeInvites()).nodes.some((node) => node.id === id && node.confirmed),
+    (await client.admin.revokeInvites()).nodes.some((node) => node.id === id && node.confirmed),
     true
   )
-  await client.setCompression(true)
-  await client.setUploadRate(0)
+  await client.admin.setCompression(true)
+  await client.admin.setUploadRate(0)
   same((await client.node()).network.compression, true)
-  await client.setMinCopies('majority')
-  same(await client.clockProblem(), undefined)
-  same(typeof (await client.confirmedTime()), 'number')
+  await client.admin.setMinCopies('majority')
+  same(await client.admin.clockProblem(), undefined)
+  same(typeof (await client.admin.confirmedTime()), 'number')
   same((await client.node()).network.minCopies, 'majority')
-  same(await codeOf(client.leave()), 'LAST_COPY')
+  same(await codeOf(client.admin.leave()), 'LAST_COPY')
 }

@@ -71,7 +71,7 @@ export function putTree(client: Client, path: string, signal?: AbortSignal): Put
 /** Reads and verifies all files below a root. Returns the number of bytes. */
 export async function readAll(client: Client, root: CID): Promise<number> {
   let bytes = 0
-  for await (const entry of client.getTree(root)) {
+  for await (const entry of client.content.getTree(root)) {
     if (entry.type !== 'file') continue
     for await (const chunk of entry.content) bytes += chunk.length
   }

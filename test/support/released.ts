@@ -72,7 +72,7 @@ export async function secretsOf(home: string): Promise<Uint8Array[]> {
 /** Reads every byte below a name or a CID. */
 export async function contentOf(client: Client, where: string): Promise<Content> {
   const files: { path: string; line: string }[] = []
-  for await (const entry of client.getTree(where)) {
+  for await (const entry of client.content.getTree(where)) {
     if (entry.type !== 'file') continue
     const hash = createHash('sha256')
     for await (const chunk of entry.content as AsyncIterable<Uint8Array>) hash.update(chunk)

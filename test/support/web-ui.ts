@@ -207,7 +207,7 @@ export async function withServedNode(
   })
   try {
     const client = createClient({ url, token: node.token })
-    await use({ client, node, url, signIn: async () => remote(await client.page()) })
+    await use({ client, node, url, signIn: async () => remote(await client.admin.page()) })
   } finally {
     await close()
     await node.stop()

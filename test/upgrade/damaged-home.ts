@@ -25,14 +25,14 @@ test(
       assert.is(exit, 0, stdout + stderr)
     }
     const collect = async (): Promise<boolean> => {
-      const results = await Promise.all(nodes.map((node) => clientOf([node]).gc({ now: true })))
+      const results = await Promise.all(nodes.map((node) => clientOf([node]).admin.gc({ now: true })))
       return results.every(({ collectionPause }) => collectionPause === undefined)
     }
 
     await eventually('the nodes collect again', LIMIT_MS, async () => (await collect()) || undefined)
     assert.is(contents.size, 2)
     for (const [name, content] of contents) assert.equal(await contentOf(client, name), content, name)
-    assert.is((await client.fsck()).unclaimed, 0)
+    assert.is((await client.admin.fsck()).unclaimed, 0)
 
     await eventually('the loss is reported', LIMIT_MS, async () => (await client.status()).lostRoots)
     const { exit, stdout } = await run('status')
@@ -48,7 +48,7 @@ test(
     await succeed('put', folder, '--name', 'miscounted', '--keep', '0')
     await collect()
     assert.equal(await contentOf(client, 'miscounted/videos'), videos)
-    assert.is((await client.fsck()).unclaimed, 0)
+    assert.is((await client.admin.fsck()).unclaimed, 0)
 
     // The next run of this backup drops the digest record that it has inherited.
     await succeed('backup', folder, '--name', 'recreated-backup')

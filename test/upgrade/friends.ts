@@ -78,7 +78,7 @@ async function update(
 
 async function assertHealthy(world: World): Promise<void> {
   await healed(world.nodes(), HEAL_MS)
-  for (const machine of ['a', 'b']) await assertConsistent(clientOf([nodeOf(world, machine)]))
+  for (const machine of ['a', 'b']) await assertConsistent(clientOf([nodeOf(world, machine)]).admin)
 }
 
 const upgrade = suite('upgrade of a network of friends')

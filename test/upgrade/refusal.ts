@@ -53,7 +53,7 @@ for (const { commit, runs, oldLog } of RELEASES)
       for (const node of nodes)
         assert.is(await (await clientOf([node]).get('notes')).text(), 'early', node.name)
       await healed(nodes, WAIT_MS)
-      await assertConsistent(clientOf([upgraded]))
+      await assertConsistent(clientOf([upgraded]).admin)
     })
   )
 

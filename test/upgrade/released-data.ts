@@ -62,13 +62,13 @@ released(
     for (const [where, content] of contents)
       assert.equal(await contentOf(clientOf([first]), where), content, where)
     for (const [name, { owner, root }] of names)
-      assert.is(`${await clientOf([first]).locate(`${owner}/${name}`)}`, root, name)
+      assert.is(`${await clientOf([first]).content.locate(`${owner}/${name}`)}`, root, name)
 
     const changed = await changedFolder(world)
     for (const [name, { owner }] of names)
       await succeed(home, ...(owner === first.id ? [] : ['--key', 'mine']), 'put', changed, '--name', name)
     await healed(nodes, HEAL_MS)
-    await assertConsistent(clientOf([first]))
+    await assertConsistent(clientOf([first]).admin)
     await kill([first])
     for (const node of others) {
       const client = clientOf([node])
@@ -120,7 +120,7 @@ async function exercise(world: World, release: Release, key: S3Key, buckets: str
   for (const name of ['secret', 'photos']) contents.set(name, [`${sha256(TEXT)}  today.txt`])
 
   await healed(nodes, HEAL_MS)
-  await assertConsistent(clientOf([first]))
+  await assertConsistent(clientOf([first]).admin)
   await kill([first])
   for (const node of sampleOf(others.slice(0, 1), others)) await verify(node)
 }
@@ -130,7 +130,7 @@ if (sampleOf(false, true))
     '892b72d2: the S3 key, plain and encrypted buckets, an encrypted name and a backup',
     withNodes(async (world) => {
       const release = await startRelease(world, '892b72d2', WITH_S3)
-      const [key] = await clientOf([release.nodes[0]]).s3Keys.list()
+      const [key] = await clientOf([release.nodes[0]]).admin.s3Keys.list()
       assert.ok(key)
       mustBeListed(release, key)
       assert.is(release.contents.size, 7)
@@ -142,7 +142,7 @@ if (sampleOf(false, true))
 
 async function s3KeysOf(release: Release) {
   const { home, nodes } = release
-  const keys = await clientOf([nodes[0]], { secrets: await secretsOf(home) }).s3Keys.list()
+  const keys = await clientOf([nodes[0]], { secrets: await secretsOf(home) }).admin.s3Keys.list()
   const [key, privateKey] = [keys.find((one) => !one.private), keys.find((one) => one.private)]
   assert.ok(key && privateKey)
   mustBeListed(release, key)
@@ -206,7 +206,7 @@ for (const commit of sampleOf(['210c0ced'], ['77e0b0e4', 'f15954a6', '0c7e2c9b',
       const [, digest] = /in the trash, with the sha256 (\w+)/.exec([...sections.values()].join()) ?? []
       contents.get('trashed')?.unshift(`${digest}  a.jpg`)
       assert.equal(
-        (await client.tokens.list()).map(({ label }) => label),
+        (await client.admin.tokens.list()).map(({ label }) => label),
         ['fixture']
       )
       const { key, privateKey } = await s3KeysOf(release)

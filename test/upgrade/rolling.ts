@@ -145,7 +145,7 @@ upgrade(
     const nodes = await world.network(3, { main: earlier.main, flags: FLAGS })
     const first = nodes[0] as Node
     const key = await eventually('the first S3 key exists', WAIT_MS, async () => {
-      return (await clientOf([first]).s3Keys.list())[0]
+      return (await clientOf([first]).admin.s3Keys.list())[0]
     })
     const creator = await s3ClientOf(first, key)
     await creator.send(new CreateBucketCommand({ Bucket }))
@@ -213,7 +213,7 @@ upgrade(
       })
     )
 
-    await assertConsistent(clientOf([first]))
+    await assertConsistent(clientOf([first]).admin)
   })
 )
 

@@ -123,7 +123,7 @@ async function upgradeAroundSleeper(world: World, founding: readonly string[]): 
   await backUpNewFile(sleeper)
   await upgrade(sleeper, owners)
   await healed(world.nodes(), WAIT_MS)
-  for (const { node } of owners) await assertConsistent(clientOf([node]))
+  for (const { node } of owners) await assertConsistent(clientOf([node]).admin)
 }
 
 test(

@@ -144,7 +144,7 @@ async function bringBack(page: Page, laptop: Node): Promise<void> {
   const lock = await eventually(
     'a state is locked',
     MEET_MS,
-    async () => (await client.locks.list())[0],
+    async () => (await client.admin.locks.list())[0],
     SLOW_POLL_MS
   )
   await client.pins.rm(lock.root)

@@ -353,7 +353,7 @@ async function configureBucket(page: Page): Promise<void> {
 }
 
 async function manageCredentials(page: Page, client: Client): Promise<void> {
-  const { id } = await client.s3Keys.add()
+  const { id } = await client.admin.s3Keys.add()
   await goTo(page, 'Access')
   await record(page, id).waitFor()
   await review(page, 'unlabelled-key')
@@ -361,7 +361,7 @@ async function manageCredentials(page: Page, client: Client): Promise<void> {
     .getByText(id, { exact: true })
     .evaluate((element) => element.getClientRects().length)
   assert.is(lines, 1, 'a key id is not broken across lines')
-  await client.s3Keys.rm(id)
+  await client.admin.s3Keys.rm(id)
   await button(page, 'New token').click()
   await page.getByLabel('Label').fill('dashboard')
   await button(page, 'Create').click()
@@ -384,13 +384,13 @@ async function manageCredentials(page: Page, client: Client): Promise<void> {
   await finish(page, 'Label of', 'Save')
   await button(record(page, 'doorbell'), 'Revoke').click()
   await finish(page, 'Revoke', 'Revoke')
-  assert.equal(await client.s3Keys.list(), [])
+  assert.equal(await client.admin.s3Keys.list(), [])
   await button(page, 'Sign out').click()
   await heading(page, 'Sign in to Cairn').waitFor()
   await gone(page.getByText('Revoking the sign-in'))
   await review(page, 'sign-in')
   assert.equal(
-    (await client.tokens.list()).map(({ label }) => label),
+    (await client.admin.tokens.list()).map(({ label }) => label),
     ['dashboard'],
     'the sign-in is revoked'
   )

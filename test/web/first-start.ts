@@ -119,7 +119,7 @@ test('a wrong recovery phrase is reported, and the right one replaces it', () =>
     ({ node }) =>
       withComputers(async (add) => {
         await node.client.put('dear diary', { ref: { name: 'diary.txt' }, encrypt: true })
-        await node.client.renewLeases({ offlineOnly: true }) // deposits the node's key
+        await node.client.admin.renewLeases({ offlineOnly: true }) // deposits the node's key
         const laptop = await add('laptop')
         await inBrowser((await laptop.firstStart()).url, async ({ page, origins }) => {
           await page.getByRole('button', { name: 'Replace a lost computer' }).click()

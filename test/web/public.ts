@@ -37,7 +37,7 @@ test("an upload asks for the phrase and is encrypted; another owner's name needs
         await page.getByLabel('Recovery phrase').fill(phraseOf(SECRET))
         await finish(page, 'Unlock to encrypt your upload', 'Unlock')
         await link(page, 'hello.txt').waitFor()
-        assert.is((await mine.nameState('hello.txt'))?.encrypted, true)
+        assert.is((await mine.content.nameState('hello.txt'))?.encrypted, true)
         assert.is(await (await mine.get('hello.txt')).text(), 'hello')
         await page
           .getByRole('row', { name: /hello\.txt/ })
@@ -66,15 +66,15 @@ test('with the setting, nothing is stored as plaintext unless the user has agree
         await finish(page, 'Unlock to encrypt your upload', 'Cancel')
         await page.getByText('Nothing was stored').waitFor()
         await review(page, 'locked-upload')
-        assert.is(await mine.nameState('hello.txt'), undefined)
+        assert.is(await mine.content.nameState('hello.txt'), undefined)
 
         await upload()
         await page.getByLabel('Recovery phrase').fill(phraseOf(SECRET))
         await page.getByLabel('Stay unlocked').check()
         await finish(page, 'Unlock to encrypt your upload', 'Unlock')
         await link(page, 'hello.txt').waitFor()
-        assert.is((await mine.nameState('hello.txt'))?.encrypted, true)
-        assert.is(await client.nameState('hello.txt'), undefined, 'the name is encrypted too')
+        assert.is((await mine.content.nameState('hello.txt'))?.encrypted, true)
+        assert.is(await client.content.nameState('hello.txt'), undefined, 'the name is encrypted too')
 
         await gone(page.locator('.toast.running')) // until then, a reload would ask
         await page.reload()
@@ -92,17 +92,17 @@ test('with the setting, nothing is stored as plaintext unless the user has agree
         await button(page, 'New bucket').click()
         await page.getByRole('dialog').getByRole('textbox').fill('vault')
         await finish(page, 'New bucket', 'Create')
-        assert.is((await mine.nameState('vault'))?.encrypted, true)
+        assert.is((await mine.content.nameState('vault'))?.encrypted, true)
 
         await goTo(page, 'Access')
         await button(page, 'Lock').click()
         await button(page, 'Unlock').waitFor()
         assert.equal(await storedKeys(page), ['cairn-last-lock', 'cairn-sign-ins', 'cairn-token'])
 
-        const unlocking = remote(await client.page({ secret: SECRET }))
+        const unlocking = remote(await client.admin.page({ secret: SECRET }))
         await page.goto(unlocking.slice(0, -4))
         await page.getByText('too old or too short to unlock').waitFor()
-        await page.goto(remote(await client.page({ secret: SECRET })))
+        await page.goto(remote(await client.admin.page({ secret: SECRET })))
         await link(page, 'hello.txt').waitFor()
         await page.reload()
         await link(page, 'hello.txt').waitFor()

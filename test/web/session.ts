@@ -74,7 +74,7 @@ async function lockAndSignOut(page: Page, other: Page, { client, node, url }: Se
   await finish(other, 'Unlock encrypted files', 'Unlock')
   await other.getByText('dear diary').waitFor()
   const replaced = await storedToken(page)
-  await page.goto(remote(await client.page()))
+  await page.goto(remote(await client.admin.page()))
   await page.waitForFunction((token) => localStorage.getItem('cairn-token') !== token, replaced)
   const tokens = [replaced, await storedToken(page)]
   const statuses = () =>
@@ -96,9 +96,9 @@ async function revokePastedToken(page: Page, other: Page, { client, node }: Serv
   await paste(page, node.token)
   assert.is.not(await storedToken(page), node.token)
   await other.getByText('This is encrypted').waitFor()
-  const [signIn, ...others] = await client.tokens.list()
+  const [signIn, ...others] = await client.admin.tokens.list()
   assert.equal([signIn?.signIn, others], [true, []])
-  await client.tokens.rm(`${signIn?.id}`)
+  await client.admin.tokens.rm(`${signIn?.id}`)
   await Promise.all([page, other].map(signedOut))
 }
 
@@ -109,14 +109,14 @@ test('Lock and sign-out reach every tab and token, and an unknown is not called 
       const { client, node, url } = served
       const mine = createClient({ url, token: node.token, secrets: [SECRET] })
       await mine.put('dear diary', { ref: { name: 'diary.txt' } })
-      await inBrowser(remote(await client.page({ secret: SECRET })), async ({ page }) => {
+      await inBrowser(remote(await client.admin.page({ secret: SECRET })), async ({ page }) => {
         const other = await page.context().newPage()
         await lockAndSignOut(page, other, served)
         await revokePastedToken(page, other, served)
         await other.close()
 
         schedules.push(FAILING)
-        const { id, token } = await client.tokens.add({ may: ['read'] })
+        const { id, token } = await client.admin.tokens.add({ may: ['read'] })
         await paste(page, token)
         await goTo(page, 'Nodes')
         await verdict(page, 'A backup needs attention')
@@ -138,7 +138,7 @@ test('Lock and sign-out reach every tab and token, and an unknown is not called 
         await review(page, 'unchecked')
         await page.unrouteAll()
 
-        await client.tokens.rm(id)
+        await client.admin.tokens.rm(id)
         await page.getByText('Your sign-in has ended.').waitFor()
         await review(page, 'ended')
       })

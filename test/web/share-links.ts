@@ -75,7 +75,7 @@ test('a link server opens a link until it is revoked or expires, and nothing els
 
     assert.is(await codeOf(client.link('plain/trip', { server: `https://${HOST}/cairn` })), 'BAD_REQUEST')
 
-    const diary = await client.locate('plain/diary.txt')
+    const diary = await client.content.locate('plain/diary.txt')
     const others = [plain, sealed, diary].flatMap((cid) => [
       `/open/${cid}`,
       `/open/${cid}/diary.txt`,

@@ -55,7 +55,7 @@ page(
   withNodes(async (world) => {
     const nodes = await world.network(3, { flags: ['--replicas', '2', '--repair-delay', '5s'] })
     const [node, ...others] = nodes as [Node, ...Node[]]
-    const signIn = await clientOf([node]).page()
+    const signIn = await clientOf([node]).admin.page()
     await inBrowser(signIn, async ({ page, requests }) => {
       await page.getByText('Sign out').waitFor()
       assert.is(page.url(), `${node.url}/`, 'the code is gone from the address')
@@ -115,7 +115,9 @@ page(
       await page.getByLabel('Token').fill('wrong')
       await page.keyboard.press('Enter')
       await page.getByText(/^The token is not valid/).waitFor()
-      await page.getByLabel('Token').fill((await clientOf([node]).tokens.add({ may: ['read:a'] })).token)
+      await page
+        .getByLabel('Token')
+        .fill((await clientOf([node]).admin.tokens.add({ may: ['read:a'] })).token)
       await page.keyboard.press('Enter')
       await page.getByText('This one may only read:a.').waitFor()
       await page.getByLabel('Token').fill(node.token)
@@ -139,8 +141,8 @@ page(
       { type: 'symlink' as const, path: ['way'], target: new TextEncoder().encode('../elsewhere') }
     ]
     await client.putDir(files, { ref: { name: 'folder' } })
-    const { token: reading } = await client.tokens.add({ may: ['read'] })
-    await inBrowser(await client.page(), async ({ page }) => {
+    const { token: reading } = await client.admin.tokens.add({ may: ['read'] })
+    await inBrowser(await client.admin.page(), async ({ page }) => {
       await page.getByText('One copy only').waitFor()
       for (const name of names) {
         await choose(page, 'Remove', name)

@@ -91,7 +91,7 @@ test('an encrypted name stays encrypted, and turning encryption on lists the rea
     const { cairn, folder, url, node } = scope
     const tree = join(folder, 'tree')
     const outsider = createClient({ url, token: node.token })
-    const isEncrypted = async () => (await outsider.nameState('p'))?.encrypted
+    const isEncrypted = async () => (await outsider.content.nameState('p'))?.encrypted
     await cairn('backup', tree, '--name', 'p')
     const [plain] = await statesOf(scope, 'p')
     const { stderr } = await cairn('backup', tree, '--name', 'p', '--encrypt')

@@ -31,7 +31,7 @@ test("a stranger's content needs its owner, and removing it leaves mine of the s
       assert.is((await cairn(...group, 'ls', '--json')).stdout, '', `${group}`)
     assert.equal([(await node.usage()).names, await node.buckets.list()], [[], []])
     const { sha256 } = (await node.client.stat(`${id}/docs/a.txt`)).digests
-    assert.equal(await node.client.find(`sha256:${sha256}`), [])
+    assert.equal(await node.client.content.find(`sha256:${sha256}`), [])
     assert.equal(await statusByUrl(node, 'docs/a.txt', `${id}/docs/a.txt`), [404, 200])
 
     await put(join(folder, 'tree'), '--name', 'docs')

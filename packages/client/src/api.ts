@@ -8,7 +8,7 @@ import type { RefKey } from './names/keys.ts'
 import type { StateLocks } from './names/locks.ts'
 import type { Mirrors } from './names/mirrors.ts'
 import type { Pins } from './names/pins.ts'
-import type { Ref, Replaced } from './names/ref-types.ts'
+import type { Ref } from './names/ref-types.ts'
 import type { Refs } from './names/refs.ts'
 import type { Meant } from './names/resolve.ts'
 import type { Kept, KeptLimit } from './names/retained-blocks.ts'
@@ -16,10 +16,10 @@ import type { S3Keys } from './names/s3.ts'
 import type { TreeCache } from './names/tree-cache.ts'
 import type { WhatIfOptions } from './names/what-if.ts'
 import type { Origins, Tokens } from './nodes/access.ts'
-import type { AdminCalls } from './nodes/admin-calls.ts'
-import type { AdmissionCalls } from './nodes/admission.ts'
+import type { AdmissionCalls, InviteLimits } from './nodes/admission.ts'
 import type { List } from './nodes/list.ts'
 import type { EventOptions, ImportOptions } from './nodes/ndjson-calls.ts'
+import type { NodeCalls } from './nodes/node-calls.ts'
 import type { Fetch, OnWork } from './nodes/nodes.ts'
 import type {
   ContentStat,
@@ -107,7 +107,7 @@ export interface ClientOptions {
   onProgress?: OnWork
 }
 
-export interface Client extends AdminCalls, AdmissionCalls {
+export interface Client {
   /**
    * Puts one file. The option `ref` does what `cairn put --name` does.
    *
@@ -145,44 +145,21 @@ export interface Client extends AdminCalls, AdmissionCalls {
    * @throws NO_PROVIDER, BLOCK_CORRUPT, BAD_DAG, NOT_FOUND
    */
   get(cid: CID | string, options?: GetOptions): Promise<Got>
-  /** Resolves `CID/path` or `name/path` to a CID. @throws BAD_CID, NOT_FOUND */
-  locate(target: CID | string, options?: Signalled): Promise<CID>
-  /** Resolves only the name in `name/path`, and returns the CID or `CID/path`. */
-  place(target: CID | string, options?: Signalled): Promise<CID | string>
-  /** Resolves a name, a label shown in listings, or a CID. @throws BAD_CID, NOT_FOUND, BAD_REQUEST */
-  meant(target: string, options?: Signalled): Promise<Meant>
   /**
    * Fetches one verified block. With `decrypt`, returns the plaintext of an encrypted block. @throws
    * WRONG_SECRET
    */
   getBlock(cid: CID | string, options?: Signalled & { decrypt?: boolean }): Promise<Uint8Array>
-  /**
-   * Returns the buffer of a `getBlock` result for reuse. No part of it may be used afterwards. Optional:
-   * otherwise it is garbage-collected.
-   */
-  done(bytes: Uint8Array): void
   /** Lists the files, directories and symlinks below a CID with their paths, without file contents. */
   walk(cid: CID | string, options?: Signalled): List<WalkEntry>
-  /** Like `walk`, with file contents, in the form that `putDir` accepts. */
-  getTree(cid: CID | string, options?: Signalled & { reuse?: boolean }): AsyncGenerator<TreeEntry, void>
   /** The entries of one directory. */
   ls(cid: CID | string, options?: Signalled): List<Entry>
   /** The type, size, digests and replication status of a CID or `CID/path`. */
   stat(cid: CID | string, options?: Signalled): Promise<ContentStat>
-  /** Lists the files below a CID with their stored digests. Files put without digests have none. */
-  digests(cid: CID | string, options?: Signalled): List<WithDigests>
-  /** Finds the pinned files that have this digest (`sha256:HEX`, or md5, sha1, sha512). */
-  find(digest: string, options?: Signalled): List<Found>
+  /** The state of the node and its network. */
   status(): Promise<NodeStatus>
+  /** The copies of everything below a CID or name. */
   status(cid: CID | string, options?: Signalled): Promise<DagStatus>
-  /**
-   * Simulates the loss of nodes (`node:NAME`, `node:ID`, `zone:ZONE`): reports the data that would be lost or
-   * under-replicated, in total and per pin and ref.
-   * @throws NOT_FOUND, BAD_REQUEST for unknown nodes
-   */
-  whatIf(lose: readonly string[], options?: WhatIfOptions): Promise<WhatIf>
-  /** Only the network-wide totals of `whatIf`. */
-  safetyWithout(lose: readonly string[], options?: Signalled): Promise<Safety>
   /**
    * Resolves when every block of the DAG has at least `replicas` replicas.
    * @example
@@ -190,8 +167,13 @@ export interface Client extends AdminCalls, AdmissionCalls {
    * (await client.waitFor(cid, { replicas: 1 })).verdict // 'healthy'
    */
   waitFor(cid: CID | string, options: { replicas: number } & Signalled): Promise<DagStatus>
+  /** The identity, version and network of the node that answers. */
   node(): Promise<NodeInfo>
+  /** The nodes of the network, with their states. */
   peers(): List<PeerInfo>
+  /** An invite string with which another machine can join the network. Limits need a private network. */
+  invite(options?: InviteLimits & Signalled): Promise<string>
+  /** The node's events from now on, until the signal is aborted. */
   events(options?: EventOptions): AsyncGenerator<NodeEvent, void>
   /**
    * Refs: names whose content can change. Wherever a CID is taken, `name`, `name@sequence` and `owner/name`
@@ -216,15 +198,8 @@ export interface Client extends AdminCalls, AdmissionCalls {
    * await notes.get('2025') // undefined
    */
   bucket(name: string): Bucket
-  /**
-   * Has the first node copy a bucket from another S3 server, as `cairn import` does. The copy is incomplete
-   * if the result's `findings` count an `omitted` or a `mismatch`. It needs the HTTP API.
-   */
-  importBucket(name: string, options: ImportOptions): Promise<ImportProgress>
   /** Deletions and moves within a name that can be undone for seven days. */
   readonly trash: Trash
-  /** The backup states that a network of friends has locked. */
-  readonly locks: StateLocks
   /** Read replicas of names, on the first node. */
   readonly mirrors: Mirrors
   /**
@@ -243,22 +218,7 @@ export interface Client extends AdminCalls, AdmissionCalls {
         unchanged?: { cid: CID; digests: CID | undefined }
       }
   ): Promise<Kept | undefined>
-  /** The state that a put under this name would replace. Undefined if there is none. */
-  nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>
-  /** True if the root is encrypted, whether or not this client has its key. */
-  isEncrypted(root: CID | string, options?: Signalled): Promise<boolean>
   readonly pins: Pins
-  /** Keys for S3 clients. */
-  readonly s3Keys: S3Keys
-  /** Restricted API tokens. In a private network they are valid on every node. */
-  readonly tokens: Tokens
-  /** Web origins that may call the first node (CORS). */
-  readonly origins: Origins
-  /**
-   * Call before pointing a name to `now`. If most of its current content would be dropped, that version is
-   * pinned for 30 days. `refs.set` and puts under a name do this automatically.
-   */
-  spare(name: string, now: CID, options?: Signalled): Promise<Replaced | undefined>
   /**
    * Creates a share link for an encrypted file or folder: a CID and a key of its own.
    * @throws BAD_REQUEST if the content is not encrypted
@@ -272,13 +232,6 @@ export interface Client extends AdminCalls, AdmissionCalls {
      */
     import: (source: Source, options?: WithNaming<Omit<PutOptions, 'hash' | 'digests' | 'expect'>>) => Put
   }
-  /** Removes a dead node from the node list. It reappears if it comes back online. */
-  forget(id: string, options?: Signalled): Promise<void>
-  /**
-   * A one-time sign-in URL for the first node's web UI, valid for an hour. With `secret`, it also unlocks the
-   * browser that opens it within five minutes. The secret is encrypted in the URL, and sent to no node.
-   */
-  page(options?: { secret?: Uint8Array | undefined }): Promise<string>
   /**
    * A URL that opens a file or folder as it is now, without a token, until it expires or its pin is removed.
    * It leads to a node that serves links, or else to this client's node. The key of encrypted content follows
@@ -286,6 +239,65 @@ export interface Client extends AdminCalls, AdmissionCalls {
    * @throws BAD_REQUEST, WRONG_SECRET
    */
   link(cid: CID | string, options?: LinkOptions): Promise<CreatedLink>
+  /** Lower-level reads: the resolution of names and paths, whole trees, and digests. */
+  readonly content: Content
+  /** The operator's calls: credentials, checks, disks, settings and the removal of nodes. */
+  readonly admin: Admin
+}
+
+export interface Content {
+  /** Resolves `CID/path` or `name/path` to a CID. @throws BAD_CID, NOT_FOUND */
+  locate(target: CID | string, options?: Signalled): Promise<CID>
+  /** Resolves only the name in `name/path`, and returns the CID or `CID/path`. */
+  place(target: CID | string, options?: Signalled): Promise<CID | string>
+  /** Resolves a name, a label shown in listings, or a CID. @throws BAD_CID, NOT_FOUND, BAD_REQUEST */
+  resolve(target: string, options?: Signalled): Promise<Meant>
+  /** The state that a put under this name would replace. Undefined if there is none. */
+  nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>
+  /** True if the root is encrypted, whether or not this client has its key. */
+  isEncrypted(root: CID | string, options?: Signalled): Promise<boolean>
+  /** Like `walk`, with file contents, in the form that `putDir` accepts. */
+  getTree(cid: CID | string, options?: Signalled & { reuse?: boolean }): AsyncGenerator<TreeEntry, void>
+  /** Lists the files below a CID with their stored digests. Files put without digests have none. */
+  digests(cid: CID | string, options?: Signalled): List<WithDigests>
+  /** Finds the pinned files that have this digest (`sha256:HEX`, or md5, sha1, sha512). */
+  find(digest: string, options?: Signalled): List<Found>
+  /**
+   * Returns the buffer of a `getBlock` result for reuse. No part of it may be used afterwards. Optional:
+   * otherwise it is garbage-collected.
+   */
+  release(bytes: Uint8Array): void
+}
+
+export interface Admin extends NodeCalls, AdmissionCalls {
+  /** Keys for S3 clients. */
+  readonly s3Keys: S3Keys
+  /** Restricted API tokens. In a private network they are valid on every node. */
+  readonly tokens: Tokens
+  /** Web origins that may call the first node (CORS). */
+  readonly origins: Origins
+  /** The backup states that a network of friends has locked. */
+  readonly locks: StateLocks
+  /**
+   * Simulates the loss of nodes (`node:NAME`, `node:ID`, `zone:ZONE`): reports the data that would be lost or
+   * under-replicated, in total and per pin and ref.
+   * @throws NOT_FOUND, BAD_REQUEST for unknown nodes
+   */
+  whatIf(lose: readonly string[], options?: WhatIfOptions): Promise<WhatIf>
+  /** Only the network-wide totals of `whatIf`. */
+  safetyWithout(lose: readonly string[], options?: Signalled): Promise<Safety>
+  /**
+   * Has the first node copy a bucket from another S3 server, as `cairn import` does. The copy is incomplete
+   * if the result's `findings` count an `omitted` or a `mismatch`. It needs the HTTP API.
+   */
+  importBucket(name: string, options: ImportOptions): Promise<ImportProgress>
+  /** Removes a dead node from the node list. It reappears if it comes back online. */
+  forget(id: string, options?: Signalled): Promise<void>
+  /**
+   * A one-time sign-in URL for the first node's web UI, valid for an hour. With `secret`, it also unlocks the
+   * browser that opens it within five minutes. The secret is encrypted in the URL, and sent to no node.
+   */
+  page(options?: { secret?: Uint8Array | undefined }): Promise<string>
   /** Challenges every holder of every block of the DAG to prove that it stores it. */
   prove(
     cid: CID | string,

@@ -2,21 +2,12 @@
  * Client construction: implements `Client` over the HTTP API of one or more nodes, verifying every block
  * locally. Also runs in browsers; Node-only code is behind conditional imports such as `#post`.
  */
-import {
-  carOf,
-  type Damage,
-  folderOf,
-  HIDDEN_PREFIX,
-  parseCid,
-  parseDigest,
-  readDirectory,
-  type Safety,
-  stat as statOf
-} from '@cairn/blocks'
+import { carOf, folderOf, parseCid, parseDigest, readDirectory, stat as statOf } from '@cairn/blocks'
 import { CairnError, isPersonal, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
-import type { Client, ClientOptions } from './api.ts'
+import { createAdmin } from './admin.ts'
+import type { Admin, Client, ClientOptions, Content } from './api.ts'
 import type { Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
@@ -25,22 +16,20 @@ import { createDecryptingReader, isEncryptedRoot, isStored } from './encryption/
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyBlocksByUrl } from './lazy-by-url.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
+import { inPlainText } from './lazy-plain-status.ts'
 import { lazyTrash } from './lazy-trash.ts'
-import { type DecryptName, nameDecryptor, withHiddenNames } from './names/encrypted-names.ts'
+import { nameDecryptor, withHiddenNames } from './names/encrypted-names.ts'
 import type { RefKey } from './names/keys.ts'
 import { splitOwner } from './names/owners.ts'
 import { createPins } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
 import { createRefs, mayStartWithName } from './names/refs.ts'
-import { replacedCounts, retainCurrent, retainingRefs } from './names/replaced-versions.ts'
+import { replacedCounts, retainingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
-import { createS3Keys } from './names/s3.ts'
-import { createOrigins, createTokens } from './nodes/access.ts'
-import { adminCalls } from './nodes/admin-calls.ts'
-import { admissionCalls } from './nodes/admission.ts'
-import { toDagStatus, toGcResult, toNodeInfo, toNodeStatus, toPeers, toUsage } from './nodes/json.ts'
+import { createInvite } from './nodes/admission.ts'
+import { toDagStatus, toNodeInfo, toNodeStatus, toPeers } from './nodes/json.ts'
 import { listOf, listOfAll } from './nodes/list.ts'
-import { createNodes, type Fetch, jsonPost, type NodeAt, type Nodes, type Post } from './nodes/nodes.ts'
+import { createNodes, type Fetch, type Nodes, type Post } from './nodes/nodes.ts'
 import { receiveBuffers } from './nodes/receive-buffers.ts'
 import type { DagStatus, NodeStatus, Signalled } from './nodes/types.ts'
 import { wait } from './nodes/wait.ts'
@@ -114,12 +103,11 @@ function memoizeSuccess<T>(ask: () => Promise<T>): () => Promise<T> {
 /** Builds a client over any transport. @param own calls that the transport implements itself */
 export function clientOver(
   { nodes, fetchBlock: fetchAny, key, holdOutMs, encryption: encryptionOptions = NO_ENCRYPTION }: ClientParts,
-  own: Partial<Client> = {}
+  own: Partial<Omit<Client, 'admin'>> & { admin?: Partial<Admin> } = {}
 ): Client {
   /** The name of the last read. The next read is probably part of it, so its mirrors are tried too. */
   let lastRefName: string | undefined
   const fetchBlock: FetchBlock = (cid, request) => fetchAny(cid, { ref: lastRefName, ...request })
-  const first = nodes.all[0] as NodeAt
   const encryption: Encryption = {
     ...encryptionOptions,
     isPersonalNetwork: memoizeSuccess(() => isPersonalNetwork(nodes))
@@ -178,7 +166,7 @@ export function clientOver(
     pins: () => reader.records(() => retainedFor(target, signal), root, { signal })
   })
 
-  const loadLocks = async () => (await import('./lazy-calls.ts')).createStateLocks(nodes, encryption.secrets)
+  const contents: Contents = { nodes, fetchBlock: reader.fetchBlock, locate, recordsOf }
 
   function status(): Promise<NodeStatus>
   function status(cid: CID | string, options?: Signalled): Promise<DagStatus>
@@ -190,18 +178,9 @@ export function clientOver(
   return withCheckedOptions({
     put: (source, options = {}) => asPut(() => putFile(deps, source, expandNaming(options))),
     putDir: (entries, options = {}) => asPut(() => putTree(deps, entries, expandNaming(options))),
-    locate: (target, { signal } = {}) => cidAt(target, signal),
-    place: (target, { signal } = {}) => locate(target, signal),
-    meant: (target, { signal } = {}) => resolve(target, signal),
     getBlock: async (cid, { signal, decrypt } = {}) =>
       (decrypt === true ? reader.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
-    done: receiveBuffers.give,
     status,
-    async whatIf(lose, options = {}) {
-      const { whatIf } = await import('./lazy-calls.ts')
-      const found = await whatIf({ nodes, refs, pins: pins.list({ signal: options.signal }) }, lose, options)
-      return { ...found, network: await inPlainText(found.network, decryptName) }
-    },
     async waitFor(cid, { replicas, signal }) {
       for (;;) {
         signal?.throwIfAborted()
@@ -213,27 +192,13 @@ export function clientOver(
     refs: retainingRefs({ ...deps, refs }),
     bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
     trash: lazyTrash({ ...deps, refs: readable, keyId: key?.id }),
-    locks: {
-      list: async (options) => (await loadLocks()).list(options),
-      lift: async (node, options) => (await loadLocks()).lift(node, options)
-    },
     mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
     async kept(name, options = {}) {
       const { retainedContentOf } = await import('./lazy-calls.ts')
       const reading = { nodes, refs, fetchBlock }
       return await retainedContentOf(reading, name, { ...options, secrets: encryption.secrets })
     },
-    s3Keys: createS3Keys(nodes),
-    tokens: createTokens(nodes),
-    origins: createOrigins(nodes),
     pins,
-    async nameState(name, { signal } = {}) {
-      const ref = await currentRef(refs, name, signal)
-      if (ref?.root === undefined) return undefined
-      return { ref, encrypted: await isEncryptedRoot(reader, ref.root, signal) }
-    },
-    isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reader, parseCid(root), signal),
-    spare: (name, now, { signal } = {}) => retainCurrent(deps, name, { now, signal }),
     share: async (target, options = {}) =>
       (await import('./lazy-calls.ts')).share(deps, await locate(target, options.signal), options),
     car: {
@@ -249,9 +214,28 @@ export function clientOver(
       const located = await locate(target, options.signal)
       return await (await import('./lazy-calls.ts')).link(deps, { target, located }, options)
     },
-    ...contentCalls({ nodes, fetchBlock: reader.fetchBlock, locate, recordsOf }),
-    ...nodeCalls(nodes, first, decryptName),
-    ...own
+    ...readCalls(contents),
+    content: {
+      locate: (target, { signal } = {}) => cidAt(target, signal),
+      place: (target, { signal } = {}) => locate(target, signal),
+      resolve: (target, { signal } = {}) => resolve(target, signal),
+      async nameState(name, { signal } = {}) {
+        const ref = await currentRef(refs, name, signal)
+        if (ref?.root === undefined) return undefined
+        return { ref, encrypted: await isEncryptedRoot(reader, ref.root, signal) }
+      },
+      isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reader, parseCid(root), signal),
+      ...treeCalls(contents),
+      release: receiveBuffers.give
+    },
+    node: async () => toNodeInfo(await nodes.anyJson({ path: '/v1/node' })),
+    peers: () => listOfAll(async () => toPeers(await nodes.anyJson({ path: '/v1/peers' }))),
+    invite: (options) => createInvite(nodes, options),
+    async *events(options = {}) {
+      yield* (await import('./lazy-calls.ts')).eventsOf(nodes, options)
+    },
+    ...own,
+    admin: { ...createAdmin({ nodes, refs, pins, secrets: encryption.secrets }), ...own.admin }
   })
 }
 
@@ -270,7 +254,7 @@ interface Contents {
   recordsOf(signal: AbortSignal | undefined, root?: CID, target?: CID | string): Records
 }
 
-function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Contents) {
+function readCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Contents) {
   const blockOf = (signal?: AbortSignal) => (cid: CID) => fetchBlock(cid, { signal })
   return {
     get: async (cid, options) => getFile(fetchBlock, await resolveName(cid, options?.signal), options),
@@ -278,9 +262,6 @@ function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Con
       listOf(async function* () {
         yield* walkFrom(fetchBlock, await resolveName(cid, signal), signal)
       }),
-    async *getTree(cid, options = {}) {
-      yield* treeFrom(fetchBlock, await resolveName(cid, options.signal), options)
-    },
     ls: (cid, { signal } = {}) =>
       listOf(async function* () {
         const at = await locate(fetchBlock, await resolveName(cid, signal), signal)
@@ -297,6 +278,14 @@ function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Con
       const digests =
         type === 'file' ? await digestsByCid(recordsOf(signal, root, target), [cid], root) : undefined
       return { cid, type, size, digests: digests?.get(`${cid}`) ?? {}, status }
+    }
+  } satisfies Partial<Client>
+}
+
+function treeCalls({ fetchBlock, locate: resolveName, recordsOf }: Contents) {
+  return {
+    async *getTree(cid, options = {}) {
+      yield* treeFrom(fetchBlock, await resolveName(cid, options.signal), options)
     },
     digests: (target, { signal } = {}) =>
       listOf(async function* () {
@@ -310,48 +299,7 @@ function contentCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Con
         const { findByDigest } = await import('./lazy-calls.ts')
         yield* findByDigest(recordsOf(signal), parseDigest(digest))
       })
-  } satisfies Partial<Client>
-}
-
-/** Calls about the nodes themselves, rather than their data. */
-function nodeCalls(nodes: Nodes, first: NodeAt, decryptName: ReturnType<typeof nameDecryptor>) {
-  return {
-    node: async () => toNodeInfo(await nodes.anyJson({ path: '/v1/node' })),
-    peers: () => listOfAll(async () => toPeers(await nodes.anyJson({ path: '/v1/peers' }))),
-    async *events(options = {}) {
-      yield* (await import('./lazy-calls.ts')).eventsOf(nodes, options)
-    },
-    async forget(id, { signal } = {}) {
-      await nodes.json(first, { method: 'DELETE', path: `/v1/peers/${encodeURIComponent(id)}`, signal })
-    },
-    page: async ({ secret } = {}) => (await import('./lazy-calls.ts')).signInLink(nodes, first, secret),
-    safetyWithout: async (lose, { signal } = {}) =>
-      inPlainText(await (await import('./lazy-calls.ts')).safetyWithout(nodes, lose, signal), decryptName),
-    ...adminCalls(nodes, first),
-    ...admissionCalls(nodes, first),
-    prove: async (cid, options = {}) =>
-      (await import('./lazy-calls.ts')).proveDag(nodes, parseCid(cid), options),
-    async salvage({ name, owner, hiddenAs = name }, { signal, ...options } = {}) {
-      const request = jsonPost('/v1/salvage', { ...options, name: toRefName(hiddenAs), owner }, signal)
-      return (await nodes.json(first, request)) as Damage
-    },
-    scrub: async (options = {}) => (await import('./lazy-calls.ts')).scrub(nodes, first, options),
-    scrubNetwork: async (options = {}) =>
-      (await import('./lazy-calls.ts')).scrubNetwork(nodes, first, options),
-    fsck: async (options = {}) => (await import('./lazy-calls.ts')).fsck(nodes, first, options),
-    importBucket: async (name, options) =>
-      (await import('./lazy-calls.ts')).importBucket(nodes, first, { ...options, name }),
-    async usage({ signal } = {}) {
-      const report = toUsage(await nodes.anyJson({ path: '/v1/usage', signal }))
-      return { ...report, names: await Promise.all(report.names.map(decryptName)) }
-    },
-    gc: async ({ now = false, signal } = {}) =>
-      toGcResult(await nodes.json(first, { method: now ? 'POST' : 'GET', path: '/v1/gc', signal })),
-    leave: async (options = {}) => (await import('./lazy-calls.ts')).leave(nodes, first, options),
-    async stop() {
-      await nodes.json(first, { method: 'POST', path: '/v1/stop' })
-    }
-  } satisfies Partial<Client>
+  } satisfies Partial<Content>
 }
 
 function isCidPath(target: string): boolean {
@@ -387,10 +335,4 @@ function hasCopies({ byCopies, blocks, wanted }: DagStatus, replicas: number): b
     )
   }
   return blocks > 0 && byCopies.slice(0, replicas).every((count) => count === 0)
-}
-
-/** Spells out the encrypted names of a status. Most statuses have none, and need no further code. */
-async function inPlainText<T extends Safety>(status: T, decryptName: DecryptName): Promise<T> {
-  if (status.nameProblems === undefined && !status.reason.includes(HIDDEN_PREFIX)) return status
-  return await (await import('./lazy-calls.ts')).withPlainNames(status, decryptName)
 }

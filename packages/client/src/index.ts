@@ -52,7 +52,7 @@ export {
   type SeatProspect,
   type SeatRules
 } from '@cairn/core'
-export type { Client, ClientOptions } from './api.ts'
+export type { Admin, Client, ClientOptions, Content } from './api.ts'
 export { createClient } from './client.ts'
 export type { Found, WithDigests } from './download/digest-lookup.ts'
 export type { GetOptions, Got, Range } from './download/get.ts'
@@ -87,7 +87,6 @@ export type { S3Key, S3Keys } from './names/s3.ts'
 export type { TreeCache } from './names/tree-cache.ts'
 export type { WhatIfOptions } from './names/what-if.ts'
 export type { Origins, Token, TokenOptions, Tokens } from './nodes/access.ts'
-export type { AdminCalls } from './nodes/admin-calls.ts'
 export type {
   AdmissionCalls,
   Expulsion,
@@ -97,6 +96,7 @@ export type {
 } from './nodes/admission.ts'
 export type { List } from './nodes/list.ts'
 export type { EventOptions, ImportOptions } from './nodes/ndjson-calls.ts'
+export type { NodeCalls } from './nodes/node-calls.ts'
 export type { Fetch, OnWork } from './nodes/nodes.ts'
 export type {
   AbsentNode,

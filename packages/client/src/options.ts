@@ -2,7 +2,7 @@
  * Option validation for client calls. Unknown options are rejected, so that a typo is never silently ignored.
  */
 import { nearest } from '@cairn/core'
-import type { Client, ClientOptions } from './api.ts'
+import type { Admin, Client, ClientOptions, Content } from './api.ts'
 import type { GetOptions } from './download/get.ts'
 import type { RefOptions, RefSetOptions } from './names/refs.ts'
 import type { Signalled } from './nodes/types.ts'
@@ -71,55 +71,18 @@ const REF_SET: Known<RefSetOptions> = {
 }
 const WITH_PROGRESS = { ...SIGNAL, onProgress: true } as const
 
-const CALLS: Calls<Client> = {
-  put: [1, { ...PUT, title: true }],
-  putDir: [1, { ...PUT, title: true, total: true, preview: true }],
-  get: [1, GET],
+const CONTENT: Calls<Content> = {
   locate: [1, SIGNAL],
   place: [1, SIGNAL],
-  meant: [1, SIGNAL],
-  getBlock: [1, { ...SIGNAL, decrypt: true }],
-  walk: [1, SIGNAL],
+  resolve: [1, SIGNAL],
+  nameState: [1, SIGNAL],
+  isEncrypted: [1, SIGNAL],
   getTree: [1, { ...SIGNAL, reuse: true }],
-  ls: [1, SIGNAL],
-  stat: [1, SIGNAL],
   digests: [1, SIGNAL],
-  find: [1, SIGNAL],
-  status: [1, SIGNAL],
-  whatIf: [1, WITH_PROGRESS],
-  safetyWithout: [1, SIGNAL],
-  waitFor: [1, { ...SIGNAL, replicas: true }],
-  events: [0, { ...SIGNAL, types: true }],
-  refs: {
-    get: [1, { ...REF, latest: true }],
-    set: [2, REF_SET],
-    rm: [1, REF_SET],
-    list: [0, { ...REF, all: true, trusted: true, pins: true, name: true, metadataKey: true }],
-    watch: [1, REF]
-  },
-  trash: {
-    delete: [2, { ...SIGNAL, onProgress: true, lifetimeMs: true, permanent: true }],
-    retainFiles: [2, WITH_PROGRESS],
-    retainRoots: [1, SIGNAL],
-    move: [2, { ...SIGNAL, onProgress: true }],
-    remove: [1, { ...SIGNAL, lifetimeMs: true }],
-    list: [0, SIGNAL],
-    restore: [1, { ...SIGNAL, onProgress: true, into: true }],
-    purge: [1, SIGNAL]
-  },
-  mirrors: {
-    add: [1, { ...SIGNAL, lagMs: true, auto: true, leaseMs: true }],
-    list: [0, SIGNAL],
-    get: [1, SIGNAL],
-    rm: [1, SIGNAL],
-    promote: [1, { ...SIGNAL, name: true }],
-    waitFor: [1, WITH_PROGRESS]
-  },
-  pins: {
-    list: [0, REF],
-    add: [1, { ...SIGNAL, name: true, hide: true, replicas: true, lifetimeMs: true, mustExist: true }],
-    rm: [1, { name: true, all: true }]
-  },
+  find: [1, SIGNAL]
+}
+
+const ADMIN: Calls<Admin> = {
   s3Keys: {
     list: [0, SIGNAL],
     add: [
@@ -153,12 +116,9 @@ const CALLS: Calls<Client> = {
     list: [0, SIGNAL],
     rm: [1, SIGNAL]
   },
-  kept: [1, { ...SIGNAL, cache: true, pin: true, unchanged: true, entriesMax: true, onTooLarge: true }],
-  spare: [2, SIGNAL],
-  share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
+  whatIf: [1, WITH_PROGRESS],
+  safetyWithout: [1, SIGNAL],
   page: [0, { secret: true }],
-  link: [1, { ...SIGNAL, lifetimeMs: true, server: true, title: true }],
-  car: { export: [1, SIGNAL], import: [1, { ...CAR, title: true }] },
   prove: [1, WITH_PROGRESS],
   salvage: [1, { ...SIGNAL, gone: true, discardRanges: true, accept: true }],
   scrub: [0, WITH_PROGRESS],
@@ -178,7 +138,6 @@ const CALLS: Calls<Client> = {
     }
   ],
   usage: [0, SIGNAL],
-  invite: [0, { ...SIGNAL, lifetimeMs: true, once: true }],
   revokeInvites: [0, { ...SIGNAL, force: true }],
   setCompression: [1, SIGNAL],
   setMinCopies: [1, SIGNAL],
@@ -197,6 +156,56 @@ const CALLS: Calls<Client> = {
   refused: { list: [0, SIGNAL], add: [1, SIGNAL], rm: [1, SIGNAL] },
   gc: [0, { ...SIGNAL, now: true }],
   leave: [0, { ...WITH_PROGRESS, force: true }]
+}
+
+const CALLS: Calls<Client> = {
+  put: [1, { ...PUT, title: true }],
+  putDir: [1, { ...PUT, title: true, total: true, preview: true }],
+  get: [1, GET],
+  getBlock: [1, { ...SIGNAL, decrypt: true }],
+  walk: [1, SIGNAL],
+  ls: [1, SIGNAL],
+  stat: [1, SIGNAL],
+  status: [1, SIGNAL],
+  waitFor: [1, { ...SIGNAL, replicas: true }],
+  events: [0, { ...SIGNAL, types: true }],
+  refs: {
+    get: [1, { ...REF, latest: true }],
+    set: [2, REF_SET],
+    rm: [1, REF_SET],
+    list: [0, { ...REF, all: true, trusted: true, pins: true, name: true, metadataKey: true }],
+    watch: [1, REF]
+  },
+  trash: {
+    delete: [2, { ...SIGNAL, onProgress: true, lifetimeMs: true, permanent: true }],
+    retainFiles: [2, WITH_PROGRESS],
+    retainRoots: [1, SIGNAL],
+    move: [2, { ...SIGNAL, onProgress: true }],
+    remove: [1, { ...SIGNAL, lifetimeMs: true }],
+    list: [0, SIGNAL],
+    restore: [1, { ...SIGNAL, onProgress: true, into: true }],
+    purge: [1, SIGNAL]
+  },
+  mirrors: {
+    add: [1, { ...SIGNAL, lagMs: true, auto: true, leaseMs: true }],
+    list: [0, SIGNAL],
+    get: [1, SIGNAL],
+    rm: [1, SIGNAL],
+    promote: [1, { ...SIGNAL, name: true }],
+    waitFor: [1, WITH_PROGRESS]
+  },
+  pins: {
+    list: [0, REF],
+    add: [1, { ...SIGNAL, name: true, hide: true, replicas: true, lifetimeMs: true, mustExist: true }],
+    rm: [1, { name: true, all: true }]
+  },
+  kept: [1, { ...SIGNAL, cache: true, pin: true, unchanged: true, entriesMax: true, onTooLarge: true }],
+  share: [1, { ...SIGNAL, lifetimeMs: true, name: true }],
+  link: [1, { ...SIGNAL, lifetimeMs: true, server: true, title: true }],
+  car: { export: [1, SIGNAL], import: [1, { ...CAR, title: true }] },
+  invite: [0, { ...SIGNAL, lifetimeMs: true, once: true }],
+  content: CONTENT,
+  admin: ADMIN
 }
 
 const PRECONDITIONS = { ifMatch: true, ifNoneMatch: true } as const

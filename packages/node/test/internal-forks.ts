@@ -90,7 +90,7 @@ forks(
     assert.equal((await node.credentials.listTokens()).map(({ label }) => label).sort(), ['1', '2', '3'])
     assert.is((await read(COPIES_NAME))?.replicas, 3)
     // Any forked bucket can leak the objects that a side has deleted, until `fsck --repair`.
-    const { missing, unclaimed } = await completeFsck(node.client)
+    const { missing, unclaimed } = await completeFsck(node.client.admin)
     assert.equal({ missing, unclaimed }, { missing: 0, unclaimed: 0 })
     for (const day of ['2', '3']) {
       await node.buckets.trash.restore('files', day.repeat(8))

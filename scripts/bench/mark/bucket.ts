@@ -18,7 +18,7 @@ export async function measureBucket(options: BucketOptions): Promise<void> {
   const { directory, objects } = options
   const home = join(directory, `bucket-${objects}`)
   await withS3(home, async ({ client }) => {
-    if ((await client.nameState(BUCKET)) === undefined) await fillBucket(client, objects)
+    if ((await client.content.nameState(BUCKET)) === undefined) await fillBucket(client, objects)
     await collectAll(client)
   })
   // A new process, so that the memory of the fill does not count.
@@ -34,7 +34,7 @@ async function withS3<T>(home: string, work: (node: Probe, endpoint: Endpoint) =
   const [port] = await freePorts(1)
   return await withNode(home, { flags: [...ONE_NODE, '--s3', '--s3-port', `${port}`] }, async (node) => {
     const { id, secret } = await until('S3 has a key', async () => {
-      const [key] = await node.client.s3Keys.list()
+      const [key] = await node.client.admin.s3Keys.list()
       if (key === undefined) throw new Error('not yet')
       return key
     })

@@ -40,7 +40,7 @@ export async function measureUnderLoad(node: Probe, endpoint: Endpoint, options:
   const [atRest] = await watchWalks(node, collectAll(client))
   const [before, meter] = [await scrape(node), startMeter(node)]
   const load = overwrite(endpoint, options)
-  const hurry = now && wait(minutes * 30_000).then(() => client.gc({ now: true }))
+  const hurry = now && wait(minutes * 30_000).then(() => client.admin.gc({ now: true }))
   const [puts, walks, freed] = await Promise.all([
     load,
     watchWalks(node, load),
@@ -53,7 +53,7 @@ export async function measureUnderLoad(node: Probe, endpoint: Endpoint, options:
   row('the whole run', cost(all))
   row('marks; rescued blocks', `${after.marks - before.marks}; ${after.rescued}`)
   row('blocks freed under load, at least', freed)
-  row('unclaimed blocks at the end', (await client.gc()).blocks)
+  row('unclaimed blocks at the end', (await client.admin.gc()).blocks)
   if (atRest !== undefined) row('observed part of a mark at rest', cost(atRest))
   for (const walk of walks)
     row(

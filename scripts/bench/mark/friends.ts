@@ -122,7 +122,7 @@ async function measureMark(nodes: readonly Probe[], title: string): Promise<Traf
   await Promise.all(nodes.map(untilQuiet))
   const before = await Promise.all(nodes.map(scrape))
   const bytesBefore = loopbackBytes()
-  await marker.client.gc({ now: true })
+  await marker.client.admin.gc({ now: true })
   const bytes = loopbackBytes() - bytesBefore
   const after = await Promise.all(nodes.map(scrape))
   const added = (field: keyof Metrics, from = 0): number =>

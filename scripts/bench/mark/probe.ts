@@ -51,7 +51,7 @@ export async function withNode<T>(
     const { url } = JSON.parse(await readFile(join(home, 'running.json'), 'utf8'))
     const token = (await readFile(join(home, 'token'), 'utf8')).trim()
     const result = await work({ home, client, url, token, pid: daemons.pids()[0] as number, daemons })
-    await client.stop()
+    await client.admin.stop()
     await eventually('the node stops', TIMEOUT_MS, () => daemons.pids().length === 0 || undefined)
     return result
   } finally {

@@ -29,15 +29,15 @@ export async function makeGarbage(client: Client, leaves: number): Promise<void>
 /** Repeats `gc --now`, because one call ends after a minute. */
 export async function collectAll(client: Client): Promise<void> {
   await eventually('the garbage is freed', TIMEOUT_MS, async () => {
-    const { withheldBecause, inProgress } = await client.gc({ now: true })
+    const { withheldBecause, inProgress } = await client.admin.gc({ now: true })
     if (withheldBecause !== undefined) throw new Error(`garbage is withheld: ${withheldBecause}`)
-    return (!inProgress && (await client.gc()).blocks === 0) || undefined
+    return (!inProgress && (await client.admin.gc()).blocks === 0) || undefined
   })
 }
 
 /** Waits until the node has at least this many unclaimed blocks. */
 export async function untilUnclaimed(client: Client, blocks: number): Promise<void> {
-  const isReleased = async () => (await client.gc()).blocks >= blocks || undefined
+  const isReleased = async () => (await client.admin.gc()).blocks >= blocks || undefined
   await eventually('the blocks are unclaimed', TIMEOUT_MS, isReleased, POLL_MS_MAX)
 }
 
@@ -48,7 +48,7 @@ export async function measureQuietMark(node: Probe, garbage: number): Promise<Us
   await untilUnclaimed(client, garbage)
   const before = await scrape(node)
   await untilQuiet(node)
-  const { blocks } = await client.gc()
+  const { blocks } = await client.admin.gc()
   const meter = startMeter(node)
   const [mark] = await Promise.all([untilFewer(client, blocks, meter), collectAll(client)])
   const [all, after] = [meter(), await scrape(node)]
@@ -64,7 +64,7 @@ export async function measureQuietMark(node: Probe, garbage: number): Promise<Us
 async function untilFewer(client: Client, blocks: number, meter: () => Usage): Promise<Usage> {
   for (let usage = meter(); usage.ms < TIMEOUT_MS; usage = meter()) {
     await wait(Math.min(POLL_MS_MAX, Math.max(POLL_MS_MIN, POLL_SHARE * usage.ms)))
-    if ((await client.gc()).blocks < blocks) return meter()
+    if ((await client.admin.gc()).blocks < blocks) return meter()
   }
   throw new Error('no block was deleted')
 }

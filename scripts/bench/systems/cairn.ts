@@ -41,7 +41,7 @@ async function startS3(directory: string, daemons: Daemons, nodes = 3, program?:
   const homes = Array.from({ length: nodes - 1 }, (_, i) => join(directory, `${i + 1}`))
   await Promise.all(homes.map((home) => startNode(home, daemons, [], env, program)))
   const endpoint = await until(`Cairn has ${nodes} nodes and a key`, async () => {
-    const [key] = await first.s3Keys.list()
+    const [key] = await first.admin.s3Keys.list()
     if (key === undefined || (await first.status()).alive < nodes) throw new Error('not yet')
     return { url: `http://127.0.0.1:${port}`, id: key.id, secret: key.secret }
   })

@@ -131,7 +131,7 @@ export async function outlastLifetimes({ sim }: Run): Promise<void> {
 }
 
 export async function collect({ sim }: Run): Promise<void> {
-  for (const host of sim.hosts) await host.withClient('gc', (client) => client.gc({ now: true }))
+  for (const host of sim.hosts) await host.withClient('gc', (client) => client.admin.gc({ now: true }))
 }
 
 export async function checkRetained({ sim, user, name }: Run): Promise<void> {

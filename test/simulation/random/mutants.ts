@@ -86,7 +86,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     edit: {
       file: 'cli/src/commands/ref-target.ts',
       find: '// Resolution prefers a shorter name',
-      put: 'return { root: await client.locate(what, { signal }) } //'
+      put: 'return { root: await client.content.locate(what, { signal }) } //'
     }
   },
   'no-new-claims-after-a-loss': {

@@ -49,7 +49,7 @@ export async function warnOfExposedKeys(
       for (const file of KEY_FILES) {
         try {
           await resolvePath(state.root, [directory, ...file].join('/'), getBlock)
-          if (await client.isEncrypted(state.root, { signal })) encrypted.add(state.name)
+          if (await client.content.isEncrypted(state.root, { signal })) encrypted.add(state.name)
           else readable.add(safe(`${state.name}/${directory}`))
         } catch (error) {
           if (!CairnError.is(error)) throw error

@@ -41,7 +41,7 @@ export async function fallBack(
   job: FallbackJob,
   name: string,
   damage: Damage,
-  options: Parameters<Client['salvage']>[1]
+  options: Parameters<Client['admin']['salvage']>[1]
 ): Promise<Fallback | undefined> {
   const { client, signal } = job
   const now = await backupRef(client, name, signal)
@@ -61,7 +61,7 @@ export async function fallBack(
       if (!isUnreadable(error)) throw error
     })
   // This removes the name's damage flag, unless it retains the lost state as an earlier one.
-  if (set !== undefined) await client.salvage(set, { ...options, signal })
+  if (set !== undefined) await client.admin.salvage(set, { ...options, signal })
   return { state, isSet: set !== undefined }
 }
 

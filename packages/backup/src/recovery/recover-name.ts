@@ -33,7 +33,7 @@ export async function recoverName(
   const recovered: RecoveredName = { ref: await bypassVoters(client, name, signal) }
   try {
     const gone = offlineVoters(before, onlineNodes(peers)).map(({ peer }) => peer)
-    const checked = await client.salvage(recovered.ref, { ...options, gone, signal })
+    const checked = await client.admin.salvage(recovered.ref, { ...options, gone, signal })
     if (hasLosses(checked)) recovered.damage = checked
     recovered.fallback = await fallBack({ client, signal }, name, checked, { ...options, gone })
   } catch (error) {

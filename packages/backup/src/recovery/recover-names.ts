@@ -160,7 +160,7 @@ async function recoverAll(job: Recovery, first: readonly LastKnown[]): Promise<v
   const { client, owners, rows, signal } = job
   // Offline nodes go first, so that the new configurations leave them out.
   for (const id of new Set(first.flatMap((ref) => offlineVoters(ref, job.online).map(({ peer }) => peer)))) {
-    await client.forget(id).catch(undefinedOn('NOT_FOUND')) // it was forgotten earlier
+    await client.admin.forget(id).catch(undefinedOn('NOT_FOUND')) // it was forgotten earlier
   }
   for (let refs = first; refs.length > 0;) {
     for (const ref of refs) {
@@ -193,7 +193,7 @@ async function salvageAll(job: Recovery, options: SalvageOptions): Promise<void>
       job,
       () => rowOf(job, ref),
       async () => {
-        const damage = await client.salvage(ref, { ...options, signal })
+        const damage = await client.admin.salvage(ref, { ...options, signal })
         if (hasLosses(damage)) rowOf(job, ref).damage = damage
       }
     )

@@ -30,7 +30,7 @@ export async function checkFiles(
   const wrong: string[] = []
   const count = { checked: 0, unchecked: 0 }
   try {
-    for await (const { path, digests } of client.digests(stored, { signal })) {
+    for await (const { path, digests } of client.content.digests(stored, { signal })) {
       if (Object.keys(digests).length === 0) {
         count.unchecked++
         continue

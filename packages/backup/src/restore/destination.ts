@@ -146,7 +146,7 @@ async function partsOf(context: Context, source: Source, target: string): Promis
   const { root } = await find(source.state, client, context.signal)
   const schedule = await readRecord(context.home, 'schedule', name, () => {})
   const isScheduled = schedule !== undefined && linked.every((path) => pathsOf(schedule).includes(path))
-  return isScheduled || (await client.isEncrypted(root, { signal: context.signal }))
+  return isScheduled || (await client.content.isEncrypted(root, { signal: context.signal }))
     ? parts
     : [{ what, target }]
 }

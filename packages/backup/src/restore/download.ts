@@ -167,7 +167,7 @@ async function writeAll(
     ...(waiting && { retry: (errors) => waiting.round(errors, errors.length) }),
     overwrite,
     atOnce: true,
-    done: client.done,
+    done: client.content.release,
     onProgress(progress) {
       metadata.record(progress)
       showProgress(progress)

@@ -83,7 +83,9 @@ async function backupNameIn(
     .sort((a, b) => a.length - b.length)
   const name = prefixes.includes(what) ? what : prefixes[0]
   if (name === undefined || name === what) return name
-  const resolved = await client.meant(what, { signal }).catch(undefinedOn('NOT_FOUND', 'TOO_FEW_REPLICAS'))
+  const resolved = await client.content
+    .resolve(what, { signal })
+    .catch(undefinedOn('NOT_FOUND', 'TOO_FEW_REPLICAS'))
   const found = resolved?.ref?.name ?? name
   return prefixes.includes(found) ? found : undefined
 }

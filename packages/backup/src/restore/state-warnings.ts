@@ -41,7 +41,7 @@ async function isPartial({ signal, ...context }: Context, what: string): Promise
 async function mayBeBackup({ signal, ...context }: Context, what: string): Promise<boolean> {
   if (parseNameAtState(what) !== undefined) return true
   const client = await context.client()
-  const { ref } = await client.meant(what, { signal })
+  const { ref } = await client.content.resolve(what, { signal })
   return (
     ref !== undefined &&
     facetsOf((await client.refs.get(ref.name, { owner: ref.owner, signal })).metadata).hasBackupReport

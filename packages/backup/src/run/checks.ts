@@ -141,7 +141,7 @@ async function areProvenElsewhere(
   const isAnyOffline = (await client.peers()).some(({ state }) => state === 'dead' || state === 'suspect')
   // A proof of a folder would cover all that is below it.
   for (const cid of blocks.filter(({ code }) => code === CODECS.raw)) {
-    const others = (await client.prove(cid, { signal })).holders.filter(({ peer }) => peer !== id)
+    const others = (await client.admin.prove(cid, { signal })).holders.filter(({ peer }) => peer !== id)
     if (others.some(({ proven }) => proven > 0)) continue
     if (isAnyOffline || others.length === 0 || others.some(({ silent }) => silent > 0)) return false
     throw new CairnError('DATA_LOST', `no other machine has an intact copy of ${safe(path)}`, {

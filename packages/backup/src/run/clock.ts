@@ -24,7 +24,7 @@ export async function unconfirmedClockText({
   client,
   signal
 }: Pick<Context, 'client' | 'signal'>): Promise<string | undefined> {
-  const nodesMs = await (await client()).confirmedTime({ signal }).catch((error: unknown) => {
+  const nodesMs = await (await client()).admin.confirmedTime({ signal }).catch((error: unknown) => {
     if (!CairnError.is(error, 'NOT_FOUND')) throw error
     return Date.now() // a node of the previous release shows the clocks only in its receipts
   })
@@ -38,7 +38,7 @@ export async function unconfirmedClockText({
  */
 export async function checkClock({ client, signal }: Pick<Context, 'client' | 'signal'>): Promise<void> {
   // The token may only write.
-  const problem = await (await client()).clockProblem({ signal }).catch(undefinedOn('FORBIDDEN'))
+  const problem = await (await client()).admin.clockProblem({ signal }).catch(undefinedOn('FORBIDDEN'))
   const nowMs = Date.now()
   if (clockFault({ nowMs, storedMs: problem?.earliestMs }) === undefined) return
   const { message, hint } = problem ?? {

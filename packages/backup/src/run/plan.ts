@@ -146,7 +146,7 @@ export async function mayGainHiddenFiles(
 export async function isKnownEncrypted(context: Context, { hiddenAs, root }: BackupState): Promise<boolean> {
   if (hiddenAs !== undefined) return true
   try {
-    return await (await context.client()).isEncrypted(root, { signal: context.signal })
+    return await (await context.client()).content.isEncrypted(root, { signal: context.signal })
   } catch (error) {
     if (!isUnreadable(error)) throw error
     return false

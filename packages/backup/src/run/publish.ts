@@ -29,7 +29,7 @@ export async function publish(context: Context, name: string): Promise<void> {
   } else if (isDue) {
     const { root, replicas } = latest
     const { run } = pending
-    const encrypt = await client.isEncrypted(root, { signal })
+    const encrypt = await client.content.isEncrypted(root, { signal })
     const previous = ref?.root && ref.metadata
     const secret = await context.secret()
     const metadata = run && (await withBackupRecord(previous ?? {}, { previous, root, encrypt, secret, run }))

@@ -54,7 +54,7 @@ async function acceptGap(context: Context, name: string): Promise<void> {
   if (ref?.root === undefined || settings.gapMs === undefined) return
   const client = await context.client()
   const { root, sequence: ifSequence } = ref
-  const encrypt = await client.isEncrypted(root, { signal })
+  const encrypt = await client.content.isEncrypted(root, { signal })
   const metadata = await withChangedSettings(context, ref, { root, encrypt, changes: { gapMs: undefined } })
   await client.refs.set(name, root, { metadata, hide: ref.hiddenAs !== undefined, ifSequence, signal })
   reporter.info('Retention resumes with the next backup.')

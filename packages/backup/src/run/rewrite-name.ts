@@ -19,7 +19,7 @@ export async function rememberPurged(job: Rewriting, lines: readonly string[]): 
   if (root === undefined) return false
   const { settings } = await readBackupRecord(ref.metadata, secret)
   const purged = withPurged(settings.purged, lines)
-  const encrypt = await client.isEncrypted(root, { signal })
+  const encrypt = await client.content.isEncrypted(root, { signal })
   const metadata = {
     ...(await withChangedSettings(context, ref, { root, encrypt, changes: { purged } })),
     ...onlyFields(ref.metadata, 'backupReport')

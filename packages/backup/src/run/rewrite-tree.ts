@@ -44,7 +44,7 @@ export async function stage(job: Rewriting, tree: AffectedTree): Promise<Staged>
   const { context, client, backup } = job
   const { signal } = context
   const replicas = Math.max(...[...states, ref, partial].map((holder) => holder?.replicas ?? 1))
-  const encrypt = await client.isEncrypted(root, { signal })
+  const encrypt = await client.content.isEncrypted(root, { signal })
   const kept = await client.kept((ref ?? partial ?? backup).name, { signal, pin: states[0] })
   const staging = {
     name: backup.name + STAGING.suffix,
@@ -71,7 +71,7 @@ async function* entriesWithout(
 ): AsyncGenerator<TreeEntry, void> {
   const getBlock = blocksOf(client, context.signal)
   const digests = new Map<string, Digests>()
-  for await (const file of client.digests(root, { signal: context.signal }))
+  for await (const file of client.content.digests(root, { signal: context.signal }))
     digests.set(`${file.cid}`, file.digests)
   const isRetained = (cid: Cid) =>
     retained !== undefined &&

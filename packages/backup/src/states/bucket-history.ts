@@ -28,7 +28,8 @@ export async function findPastBucket(
   const wanted = parseNameAtTime(text)
   if (wanted === undefined) return undefined
   const { name, untilMs, path } = wanted
-  const resolved = (typed: string) => client.meant(typed, { signal }).catch(undefinedOn('NOT_FOUND'))
+  const resolved = (typed: string) =>
+    client.content.resolve(typed, { signal }).catch(undefinedOn('NOT_FOUND'))
   // A name with a date in it takes precedence, as it always has.
   if ((await resolved(text)) !== undefined) return undefined
   const { root, path: below = [] } = (await resolved(name)) ?? {}

@@ -99,7 +99,7 @@ async function backupOf(context: Context, what: string): Promise<{ ref?: Ref; st
 async function refOf(client: Client, what: string, signal: AbortSignal): Promise<Ref | undefined> {
   const dated = parseStateTitle((await findState(what, client, signal))?.state.name)
   if (dated !== undefined) return await backupRef(client, dated.name, signal)
-  const { ref } = await client.meant(what, { signal })
+  const { ref } = await client.content.resolve(what, { signal })
   return ref && (await client.refs.get(ref.name, { owner: ref.owner, signal }))
 }
 

@@ -34,7 +34,7 @@ async function locate(typed: string, client: Client, signal: AbortSignal): Promi
   const getBlock = blocksOf(client, signal)
   const past = backup === undefined ? await findPastBucket(typed, { client, getBlock, signal }) : undefined
   if (past !== undefined) return await findInPast(past, typed, getBlock)
-  const located = await client.place(where, { signal }).catch((error: unknown) => {
+  const located = await client.content.place(where, { signal }).catch((error: unknown) => {
     throw (CairnError.is(error, 'NOT_FOUND') && timeSpellingError(where)) || error
   })
   const location = `${located}`

@@ -2,13 +2,13 @@
 import { parseStateTitle } from '@cairn/blocks'
 import type { Client, Pin } from '@cairn/client'
 
-export type LockedState = Awaited<ReturnType<Client['locks']['list']>>[number]
+export type LockedState = Awaited<ReturnType<Client['admin']['locks']['list']>>[number]
 
 /** A locked state as its pin would describe it. It is read like any other, and needs no pin for that. */
 export type StateOfLock = Pin & Pick<LockedState, 'hiddenAs' | 'endsMs'> & { name: string; atMs: number }
 
 export async function ownLocks(client: Client, signal: AbortSignal): Promise<LockedState[]> {
-  return (await client.locks.list({ signal })).filter(({ isOwn }) => isOwn)
+  return (await client.admin.locks.list({ signal })).filter(({ isOwn }) => isOwn)
 }
 
 /** The user's locked states, by backup and newest first. */

@@ -73,7 +73,11 @@ async function wasEncrypted(
 ): Promise<boolean | undefined> {
   const client = await context.client()
   try {
-    return await isNameEncrypted(client, name, context.signal)
+    return await isNameEncrypted(
+      { refs: client.refs, isEncrypted: client.content.isEncrypted },
+      name,
+      context.signal
+    )
   } catch (error) {
     if (!CairnError.is(error, 'NO_PROVIDER')) throw error
     if (flag) return undefined // content that is lost must not prevent a new put

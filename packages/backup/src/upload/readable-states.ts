@@ -19,7 +19,7 @@ export async function warnOfReadableStates(
   const readable: string[] = []
   for (const [title, root] of states) {
     try {
-      if (!(await client.isEncrypted(root, { signal }))) readable.push(safe(title))
+      if (!(await client.content.isEncrypted(root, { signal }))) readable.push(safe(title))
     } catch (error) {
       // The put has succeeded. A higher --keep may include a state that is already collected.
       if (!isUnreadable(error)) throw error

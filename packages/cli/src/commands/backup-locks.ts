@@ -15,7 +15,7 @@ export async function unlock(session: Session, node: string, command: Command): 
         'Make sure that its owner asks for this, and not a thief.'
     )
   }
-  const lifted = await (await session.client()).locks.lift(node, { signal })
+  const lifted = await (await session.client()).admin.locks.lift(node, { signal })
   out.result(lifted, () => `unlocked ${plural(lifted.states, 'state')} of ${safe(node)}`)
   if (lifted.refusedBy.length === 0) {
     out.info('Machines that are off follow when they wake. The newest state of each backup is locked again.')

@@ -48,7 +48,7 @@ async function exportCar(session: Session, what: string, command: Command): Prom
   const { out, signal } = session
   const write = carOutput(session, command)
   const client = await session.client()
-  const cid = await client.locate(await createContent(session).resolve(what), { signal })
+  const cid = await client.content.locate(await createContent(session).resolve(what), { signal })
   const file = await write(await client.car.export(cid, { signal }))
   if (file !== undefined) out.result({ cid, ...file }, () => `${file.path}  ${size(file.size)}`)
 }

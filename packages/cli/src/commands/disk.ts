@@ -48,7 +48,7 @@ export function addDisk(root: Command, program: Program): void {
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
-  const disks = await (await session.firstClient()).disks.list({ signal })
+  const disks = await (await session.firstClient()).admin.disks.list({ signal })
   out.report({ disks }, () => {
     const rows = disks.map(({ path, state, moving, blocks, diskBytes, capacity }) => {
       const isOffline = state === 'missing' || state === 'failed' || state === 'drained'
@@ -66,7 +66,7 @@ const fullPath = (path: string): string => (isAbsolute(path) ? path : resolve(pa
 async function add(session: Session, text: string): Promise<void> {
   const { out, signal } = session
   const { path, capacity } = parseDisk(text)
-  const disk = await (await session.firstClient()).disks.add(fullPath(path), { capacity, signal })
+  const disk = await (await session.firstClient()).admin.disks.add(fullPath(path), { capacity, signal })
   out.report(disk, () => `${safe(disk.path)} is a disk of this node, with ${size(disk.capacity)}`)
   if (disk.problem !== undefined) out.warn(safe(disk.problem))
   out.info('Its share of the blocks moves to it in the background. Watch: cairn disk ls')
@@ -76,7 +76,7 @@ async function drain(session: Session, text: string, command: Command): Promise<
   const { out, signal } = session
   const { wait: waits, force } = command.opts<{ wait: boolean; force?: boolean }>()
   const client = await session.firstClient()
-  const initial = await client.disks.drain(fullPath(withHome(text)), { force, signal })
+  const initial = await client.admin.disks.drain(fullPath(withHome(text)), { force, signal })
   const disk = waits ? await untilDrained(session, client, initial) : initial
   const outcome =
     disk.state !== 'drained'
@@ -106,7 +106,7 @@ async function untilDrained(
       () => `draining ${bar(initial.blocks - blocks, initial.blocks)} ${plural(blocks, 'block')} left`
     )
     await wait(POLL_MS, undefined, { signal }).catch(() => signal.throwIfAborted())
-    const all = (await client.disks.list({ signal })).filter((one) => one.path === path)
+    const all = (await client.admin.disks.list({ signal })).filter((one) => one.path === path)
     disk = all.find((one) => one.state !== 'drained') ?? all[0] ?? disk
   }
 }

@@ -28,7 +28,7 @@ async function doctor({ out, signal, ...session }: Session): Promise<number> {
   const client = await session.firstClient()
   const [status, peers] = await Promise.all([client.status(), client.peers()])
   // Afterwards, because on a faulty line the test of the paths breaks connections.
-  const outlook = await client.outlook({ signal })
+  const outlook = await client.admin.outlook({ signal })
   const { nameProblems = [], disks, connection } = status
   const { isReached, advice } = diagnose(outlook, connection)
   const checks = [

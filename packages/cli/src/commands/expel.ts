@@ -32,7 +32,9 @@ interface KnownKey {
 async function expel(session: Session, node: string, command: Command): Promise<void> {
   const { out, signal } = session
   const client = await session.firstClient()
-  const done = await withConsent(session, command, (options) => client.expel(node, { ...options, signal }))
+  const done = await withConsent(session, command, (options) =>
+    client.admin.expel(node, { ...options, signal })
+  )
   const isShared = hasOneOwner((await client.node()).network)
   const s3Keys = isShared ? await knownKeys(session, client, done) : []
   const what =
@@ -75,7 +77,9 @@ async function knownKeys(
   { earlierMs = Number.POSITIVE_INFINITY }: Expulsion
 ): Promise<KnownKey[] | undefined> {
   try {
-    const keys = (await client.s3Keys.list({ signal })).filter(({ createdMs }) => createdMs <= earlierMs)
+    const keys = (await client.admin.s3Keys.list({ signal })).filter(
+      ({ createdMs }) => createdMs <= earlierMs
+    )
     return keys.map((key) => ({ id: key.id, private: key.private === true }))
   } catch (error) {
     if (!CairnError.is(error) || signal.aborted) throw error

@@ -15,7 +15,7 @@ export function addFind(root: Command, program: Program): void {
 async function find({ out, signal, ...session }: Session, digest: string): Promise<void> {
   const client = await session.client()
   const contents = new Set<string>()
-  for await (const { cid, path, size: bytes, pin } of client.find(digest, { signal })) {
+  for await (const { cid, path, size: bytes, pin } of client.content.find(digest, { signal })) {
     contents.add(cid.toString())
     const value = { cid, path, size: bytes, pin: pin.root, name: pin.name }
     out.result(value, () => {

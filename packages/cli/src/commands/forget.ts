@@ -22,7 +22,7 @@ export function addForget(root: Command, program: Program): void {
 async function forget(session: Session, text: string): Promise<void> {
   const client = await session.firstClient()
   const member = nodeToForget(text, await client.peers())
-  await client.forget(member.id)
+  await client.admin.forget(member.id)
   session.out.result({ id: member.id, name: member.name, forgotten: true }, () => safe(member.name ?? text))
   session.out.info('The node was removed from the list. It reappears if it comes back online.')
   if (member.asleep) session.out.info('Its copies no longer count, and are being replaced.')

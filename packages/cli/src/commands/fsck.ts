@@ -41,7 +41,7 @@ async function fsck(session: Session, command: Command): Promise<number> {
   const onProgress = ({ phase, blocks }: FsckProgress): void =>
     out.live.show(() => `${PHASES[phase]}: ${plural(blocks, 'block')}`)
   const client = await session.client()
-  const report = await client.fsck({ repair, signal, onProgress })
+  const report = await client.admin.fsck({ repair, signal, onProgress })
   const readable = out.json ? report : await withPlainNames(report, client, signal)
   out.report(report, () => fsckText(readable, repair))
   return EXITS[report.verdict]

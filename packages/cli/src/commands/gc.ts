@@ -25,7 +25,7 @@ async function gc(session: Session, command: Command): Promise<void> {
   const { out, signal } = session
   const { now } = command.opts<{ now?: boolean; dryRun?: boolean }>()
   const client = await session.client()
-  const result = await client.gc({ signal, now: now === true })
+  const result = await client.admin.gc({ signal, now: now === true })
   const { collectionPause } = result
   if (collectionPause !== undefined)
     return out.report(result, () => `Nothing is collected at present, because ${safe(collectionPause)}.`)

@@ -88,7 +88,7 @@ async function importBucket(session: Session, url: string, target: string | unde
   const encrypt = await createContent(session).encrypts(setting(session, command, 'encrypt'))
   const doing = dryRun ? 'Planning the import of' : 'Importing'
   out.info(`${doing} s3://${bucket} from ${safe(source.endpoint ?? 'AWS')} into ${safe(name)}`)
-  const { phase: _, ...result } = await client
+  const { phase: _, ...result } = await client.admin
     .importBucket(name, {
       source,
       encrypt,

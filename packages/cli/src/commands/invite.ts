@@ -56,7 +56,9 @@ async function invite(session: Session, command: Command): Promise<void> {
 async function revoke(session: Session, command: Command): Promise<void> {
   const { signal } = session
   const client = await session.firstClient()
-  const done = await withConsent(session, command, (options) => client.revokeInvites({ ...options, signal }))
+  const done = await withConsent(session, command, (options) =>
+    client.admin.revokeInvites({ ...options, signal })
+  )
   session.out.result(
     { ...done, revoked: true },
     () => `Replaced the network secret: no earlier invite works.\n${remainingText(done)}`

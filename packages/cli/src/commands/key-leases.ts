@@ -38,7 +38,7 @@ export function addLeases(key: Command, program: Program): void {
 async function renew(session: Session): Promise<number> {
   const { out, signal } = session
   const keys = await keyIds(session.home)
-  const renewal = await (await session.firstClient()).renewLeases({ keys, signal })
+  const renewal = await (await session.firstClient()).admin.renewLeases({ keys, signal })
   out.result(renewal, () => renewedText(renewal, 'renewed') || 'nothing to renew')
   warnOfOrphans(session, renewal)
   return await warnOfFailures(session, renewal)
@@ -46,7 +46,7 @@ async function renew(session: Session): Promise<number> {
 
 async function adopt(session: Session, id: string): Promise<number> {
   const { out, signal } = session
-  const renewal = await (await session.firstClient()).renewLeases({ adopt: id.trim(), signal })
+  const renewal = await (await session.firstClient()).admin.renewLeases({ adopt: id.trim(), signal })
   const text = renewedText(renewal, 'adopted')
   if (text === '' && renewal.failed.length === 0) {
     throw new CairnError('NOT_FOUND', `no online node knows a name or pin of ${safe(id)}`, {
@@ -101,7 +101,7 @@ async function renewIfPersonal(
   const { out, signal } = session
   const client = await personalClient(session)
   try {
-    return await client?.renewLeases({ ...request, signal })
+    return await client?.admin.renewLeases({ ...request, signal })
   } catch (error) {
     if (!CairnError.is(error)) throw error
     out.warn(`${consequence}: ${error.message}\n  Try again with: cairn key renew`)

@@ -29,19 +29,19 @@ async function leave(session: Session, command: Command): Promise<number> {
   const { out, signal } = session
   const client = await session.client()
   const { name, id } = await client.node()
-  const without = await client.safetyWithout([`node:${id}`], { signal })
+  const without = await client.admin.safetyWithout([`node:${id}`], { signal })
   if (command.opts<{ dryRun?: boolean }>().dryRun === true) {
     out.result({ name, ...without }, () => forcedText(name, without))
     return EXITS[without.verdict]
   }
   if (command.opts<{ force?: boolean }>().force === true) {
     out.warn(forcedText(name, without))
-    await client.leave({ signal, force: true })
+    await client.admin.leave({ signal, force: true })
     out.result({ left: name, forced: true, ...without }, () => goneText(name, without))
     return EXITS[without.verdict]
   }
   const { progress, eta } = drain()
-  await client
+  await client.admin
     .leave({
       signal,
       onProgress: (left) => {

@@ -23,10 +23,10 @@ export function addLent(root: Command, program: Program): void {
 async function showEgress({ out, signal, ...session }: Session, command: Command): Promise<void> {
   const { uploadRate } = command.opts<{ uploadRate?: number }>()
   const client = await session.firstClient()
-  if (uploadRate !== undefined) await client.setUploadRate(uploadRate, { signal })
+  if (uploadRate !== undefined) await client.admin.setUploadRate(uploadRate, { signal })
   if (uploadRate !== undefined && (session.settings.uploadRate ?? uploadRate) !== uploadRate)
     out.warn('upload-rate in cairn.toml replaces this limit at the next start')
-  const usage = await client.lending({ signal })
+  const usage = await client.admin.lending({ signal })
   const { diskBytes, capacity, bytesPerSecond } = usage
   const sent = (bytes: number, limit: number | undefined, period: string) =>
     `${size(bytes)}${limit === undefined ? '' : ` of ${size(limit)}`} ${period}`

@@ -111,7 +111,7 @@ async function setCompression({ out, signal, ...session }: Session, value: strin
     })
   }
   const client = await session.client()
-  await client.setCompression(value === 'on', { signal })
+  await client.admin.setCompression(value === 'on', { signal })
   const scope = await scopeOf(client)
   out.result({ compression: value === 'on' }, () => `compression is ${value} for new data ${scope}`)
 }
@@ -128,7 +128,7 @@ async function setMinCopies({ out, signal, ...session }: Session, value: string)
     )
   }
   const client = await session.client()
-  await client.setMinCopies(minCopies, { signal })
+  await client.admin.setMinCopies(minCopies, { signal })
   const scope = await scopeOf(client)
   out.result({ minCopies }, () => `${minCopiesText(minCopies)} ${scope}`)
 }

@@ -73,7 +73,7 @@ async function signInLink(session: Session): Promise<string> {
   // A node supplies the script of its web UI, so another machine's could read the key.
   const isLocal = (await localTargets(home)).some(({ url }) => url === targets[0]?.url)
   const secret = isLocal ? await readSecret(home) : undefined
-  const url = publicLink(await (await session.firstClient()).page({ secret }), targets)
+  const url = publicLink(await (await session.firstClient()).admin.page({ secret }), targets)
   await grantLocalAuthority(home, url, session.out.warn)
   return url
 }

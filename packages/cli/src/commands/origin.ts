@@ -25,7 +25,7 @@ export function addOrigin(root: Command, program: Program): void {
 async function addOne(session: Session, text: string): Promise<void> {
   const { out, signal } = session
   const client = await session.firstClient()
-  const origin = await client.origins.add(text, { signal })
+  const origin = await client.admin.origins.add(text, { signal })
   out.result({ origin }, () => origin)
   const { name } = await client.node()
   out.info(`Its pages may now call ${safe(name)}. Other nodes are unchanged.`)
@@ -33,13 +33,13 @@ async function addOne(session: Session, text: string): Promise<void> {
 
 async function list(session: Session): Promise<void> {
   const { out, signal } = session
-  const origins = await (await session.firstClient()).origins.list({ signal })
+  const origins = await (await session.firstClient()).admin.origins.list({ signal })
   for (const origin of origins) out.result({ origin }, () => origin)
   if (origins.length === 0) out.info('No origins. Add one: cairn origin add https://app.example')
 }
 
 async function remove(session: Session, origin: string): Promise<void> {
   const { out, signal } = session
-  await (await session.firstClient()).origins.rm(origin, { signal })
+  await (await session.firstClient()).admin.origins.rm(origin, { signal })
   out.result({ origin, removed: true }, () => origin)
 }

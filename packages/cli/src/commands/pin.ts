@@ -101,7 +101,7 @@ async function removePin(session: Session, what: string, command: Command): Prom
   const { out, signal } = session
   const flags = command.opts<RemovalFlags>()
   const client = await session.client()
-  const root = await client.locate(what, { signal })
+  const root = await client.content.locate(what, { signal })
   const selection = { root, title: flags.title, all: flags.all }
   const pins = selectedPins(await client.pins.list({ signal }), selection)
   if (pins.length === 0) {

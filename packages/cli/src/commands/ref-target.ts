@@ -19,7 +19,7 @@ export async function targetOf(
 ): Promise<RefTarget> {
   // Resolution prefers a shorter name, and would take `a/b` for a path in `a`.
   if (what === name && (await ownerOf(client, name, signal)) !== undefined) return { root: 'same' }
-  const { ref, root, path } = await client.meant(what, { signal })
+  const { ref, root, path } = await client.content.resolve(what, { signal })
   const typed = name.normalize('NFC')
   const isCurrentState = `/${what.normalize('NFC')}/`.includes(`/${typed}/`) // as opposed to NAME@SEQ
   const isItself =
@@ -27,7 +27,7 @@ export async function targetOf(
     ref?.name.normalize('NFC') === typed &&
     ref.owner === (await ownerOf(client, name, signal))
   if (isItself && path.length === 0) return { root: 'same' }
-  return { root: await client.locate(what, { signal }), ...(isItself && { derivedFrom: root }) }
+  return { root: await client.content.locate(what, { signal }), ...(isItself && { derivedFrom: root }) }
 }
 
 /** The owner of the name that an update would change. Undefined if the update would create it. */

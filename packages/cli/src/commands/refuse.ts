@@ -28,7 +28,7 @@ async function refuse(session: Session, targets: string[], command: Command): Pr
   const client = await session.firstClient()
   const { all, undo } = command.opts<{ all?: boolean; undo?: boolean }>()
   if (targets.length === 0) {
-    const refused = await client.refused.list({ signal })
+    const refused = await client.admin.refused.list({ signal })
     for (const cid of refused) out.result({ cid: `${cid}` }, () => `${cid}`)
     if (refused.length === 0) out.info('No CIDs are refused. Add one: cairn refuse CID')
     return
@@ -36,7 +36,7 @@ async function refuse(session: Session, targets: string[], command: Command): Pr
   const cids: string[] = []
   for (const one of targets) cids.push(...(await blocksOf(client, one, { all, undo, signal })))
   for (let at = 0; at < cids.length; at += BATCH)
-    await client.refused[undo === true ? 'rm' : 'add'](cids.slice(at, at + BATCH), { signal })
+    await client.admin.refused[undo === true ? 'rm' : 'add'](cids.slice(at, at + BATCH), { signal })
   const what = plural(cids.length, 'block')
   out.result({ blocks: cids.length, refused: undo !== true }, () =>
     undo === true ? `${what} served again` : `${what} no longer served`
@@ -49,10 +49,10 @@ async function blocksOf(
   where: string,
   { all, undo, signal }: { all: boolean | undefined; undo: boolean | undefined; signal: AbortSignal }
 ): Promise<string[]> {
-  const cid = await client.locate(where, { signal })
+  const cid = await client.content.locate(where, { signal })
   if (!all) return [`${cid}`]
   const read: Parameters<typeof dagBlocks>[1] = async (one) => {
-    if (undo) await client.refused.rm([`${one}`], { signal }) // the node does not serve it until then
+    if (undo) await client.admin.refused.rm([`${one}`], { signal }) // the node does not serve it until then
     return await client.getBlock(one, { signal })
   }
   const cids: string[] = []

@@ -70,7 +70,7 @@ async function remove(session: Session, args: string[], command: Command): Promi
   let pins: Promise<Pin[]> | undefined
   const allPins = () => (pins ??= Promise.resolve(client.pins.list({ signal })))
   for (const what of new Set(args)) {
-    const resolved = await client.meant(what, { signal })
+    const resolved = await client.content.resolve(what, { signal })
     if (isPart(resolved, flags)) {
       if (!(await isPinned(client, resolved, await allPins(), signal))) {
         await checkBucketOwner(client, resolved.ref, signal)
@@ -117,7 +117,9 @@ async function pinsToRemove(
   const { signal } = session
   const { path, ref, pin } = resolved
   const isWhole = path.length === 0
-  const root = isWhole ? resolved.root : await client.locate([resolved.root, ...path].join('/'), { signal })
+  const root = isWhole
+    ? resolved.root
+    : await client.content.locate([resolved.root, ...path].join('/'), { signal })
   const sequence = sequenceIn(what, resolved)
   const retainedAs = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
   const selection = { root, title: isWhole ? (requested ?? pin?.name ?? retainedAs) : requested, all }
@@ -185,8 +187,8 @@ async function isPinned(
   pins: readonly Pin[],
   signal: AbortSignal
 ): Promise<boolean> {
-  const cid = await client.locate([root, ...path].join('/'), { signal }).catch(async (error) => {
-    if (CairnError.is(error, 'BAD_REQUEST') && (await client.isEncrypted(root, { signal }))) {
+  const cid = await client.content.locate([root, ...path].join('/'), { signal }).catch(async (error) => {
+    if (CairnError.is(error, 'BAD_REQUEST') && (await client.content.isEncrypted(root, { signal }))) {
       // An object of an encrypted bucket can be removed, but cannot have a pin.
       if (encryptedRoot(root, await client.getBlock(root, { signal, decrypt: false })) === undefined)
         return undefined

@@ -77,7 +77,7 @@ async function storeKey(
     private: flags.private,
     ...credentialRequest(command)
   })
-  const key = await (await session.client()).s3Keys.add({ readOnly, ...limits, ...existing, signal })
+  const key = await (await session.client()).admin.s3Keys.add({ readOnly, ...limits, ...existing, signal })
   if (key.private)
     out.info('This key opens encrypted buckets, so it works only on nodes with the encryption key.')
   if (prefix !== undefined && !prefix.endsWith('/'))
@@ -113,20 +113,20 @@ async function importKey(session: Session, id: string, command: Command): Promis
 
 async function makePrivate(session: Session, id: string): Promise<void> {
   const { out, signal } = session
-  out.result(await (await session.client()).s3Keys.add({ makePrivate: id, signal }), () => id)
+  out.result(await (await session.client()).admin.s3Keys.add({ makePrivate: id, signal }), () => id)
   out.info('The key now opens encrypted buckets, and works only on nodes with the encryption key.')
   out.info('Other nodes could read its secret until now. If you do not trust them, replace the key.')
 }
 
 async function labelKey(session: Session, id: string, label: string): Promise<void> {
   const { out, signal } = session
-  await (await session.client()).s3Keys.setLabel(id, label, { signal })
+  await (await session.client()).admin.s3Keys.setLabel(id, label, { signal })
   out.result({ id, label }, () => safe(id))
 }
 
 async function listKeys(session: Session): Promise<void> {
   const { out, signal } = session
-  const keys = await (await session.client()).s3Keys.list({ signal })
+  const keys = await (await session.client()).admin.s3Keys.list({ signal })
   await out.list(keys, ['KEY', 'SECRET', 'MAY', ...CREDENTIAL_COLUMNS], (key) => [
     ...[key.id, safe(key.secret), mayOf(key)],
     ...credentialCells(key)
@@ -145,7 +145,7 @@ function mayOf({ readOnly, noDelete, objectsOnly, policy, prefix, buckets }: S3K
 
 async function removeKey(session: Session, id: string): Promise<void> {
   const { out, signal } = session
-  await (await session.client()).s3Keys.rm(id, { signal })
+  await (await session.client()).admin.s3Keys.rm(id, { signal })
   out.result({ id, removed: true }, () => id)
   out.info('Nodes may accept the key for up to ten more seconds.')
   out.info(`A node that has it in ${ACCESS_KEY} creates it again at its next start.`)

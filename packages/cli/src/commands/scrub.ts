@@ -26,7 +26,7 @@ async function scrub(session: Session, command: Command): Promise<number> {
   const { now, network } = command.opts<{ now?: boolean; network?: boolean }>()
   const onProgress = (progress: ScrubProgress): void => out.live.show(() => line(progress))
   if (network === true) {
-    const result = await client.scrubNetwork({ signal, onProgress })
+    const result = await client.admin.scrubNetwork({ signal, onProgress })
     out.report(result, () => networkText(result))
     if (!isHealed(result)) return EXIT.integrity
     return result.members.every(({ state }) => state === 'done') ? EXIT.ok : EXIT.underReplicated
@@ -38,7 +38,7 @@ async function scrub(session: Session, command: Command): Promise<number> {
     )
     return EXIT.ok
   }
-  const result = await client.scrub({ signal, onProgress })
+  const result = await client.admin.scrub({ signal, onProgress })
   out.report(result, () => resultText(result))
   return isHealed(result) ? EXIT.ok : EXIT.integrity
 }

@@ -38,7 +38,7 @@ export async function stopNode({ home, out, trust }: Session, targets: readonly 
     if (!CairnError.is(error, 'WRONG_VERSION')) throw error
     return { name: 'the node' }
   })
-  await client.stop()
+  await client.admin.stop()
   const isGone = () => running === undefined || untilGone(running.pid, STOP_WAIT_MS)
   if (!(await during(out.live, `stopping ${safe(name)}`, async () => isGone()))) {
     throw new CairnError('TIMEOUT', `process ${running?.pid} is still running`, {

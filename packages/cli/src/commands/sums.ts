@@ -80,7 +80,7 @@ async function* filesOf(
 ): AsyncGenerator<WithDigests> {
   let listed = 0
   try {
-    for await (const file of client.digests(state, { signal })) {
+    for await (const file of client.content.digests(state, { signal })) {
       listed++
       yield file
     }

@@ -57,7 +57,7 @@ async function addOne(session: Session, command: Command): Promise<void> {
   const { out, signal } = session
   const client = await (local ? session.firstClient() : session.client())
   const request = { may, ...credentialRequest(command), ...omitUndefined({ local }) }
-  const created = await client.tokens.add({ ...request, signal })
+  const created = await client.admin.tokens.add({ ...request, signal })
   out.result(created, () => created.token)
   const where = created.local ? `${safe((await client.node()).name)} only` : 'every node'
   out.info(`Allows ${scopesText(created)} ${validityText(created)}, on ${where}. It will not be shown again.`)
@@ -66,7 +66,7 @@ async function addOne(session: Session, command: Command): Promise<void> {
 async function list(session: Session, command: Command): Promise<void> {
   const { out, signal } = session
   const { local = false } = command.opts<{ local?: true }>()
-  const tokens = await (await session.client()).tokens.list({ local, signal })
+  const tokens = await (await session.client()).admin.tokens.list({ local, signal })
   await out.list(tokens, ['ID', 'MAY', 'ON', ...CREDENTIAL_COLUMNS], (token) => [
     ...[token.id, scopesText(token), token.local ? 'this node' : 'all nodes'],
     ...credentialCells(token)
@@ -86,7 +86,7 @@ function idOf(input: string): string {
 async function remove(session: Session, input: string): Promise<void> {
   const { out, signal } = session
   const id = idOf(input.trim())
-  await (await session.client()).tokens.rm(id, { signal })
+  await (await session.client()).admin.tokens.rm(id, { signal })
   out.result({ id, removed: true }, () => id)
   out.info('Other nodes may accept the token for up to ten more seconds.')
 }

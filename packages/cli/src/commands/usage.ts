@@ -25,7 +25,7 @@ export function addUsage(root: Command, program: Program): void {
 
 async function usage({ out, signal, ...session }: Session): Promise<void> {
   const client = await session.client()
-  const report = await client.usage({ signal })
+  const report = await client.admin.usage({ signal })
   const names = [...report.names].sort((a, b) => order(a, b))
   if (out.json) {
     for (const one of names) out.result(one, () => '')

@@ -71,8 +71,8 @@ async function verifyRemote(session: Session, what: string): Promise<number> {
   const client = await session.client()
   const onProgress = ({ blocks, bytes }: { blocks: number; bytes: number }): void =>
     out.live.show(() => `asking for proof: ${plural(blocks, 'block')}, ${size(bytes)}`)
-  const cid = await client.locate(await createContent(session).resolve(what), { signal })
-  const result = await client.prove(cid, { signal, onProgress })
+  const cid = await client.content.locate(await createContent(session).resolve(what), { signal })
+  const result = await client.admin.prove(cid, { signal, onProgress })
   out.result(result, () => proofText(result))
   const { byProofs, holders, wanted } = result
   if ((byProofs[0] ?? 0) > 0 || holders.some(({ wrong }) => wrong > 0)) return EXIT.integrity

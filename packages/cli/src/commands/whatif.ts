@@ -43,7 +43,7 @@ async function whatif(session: Session, command: Command): Promise<number> {
   const lose = losses(requested, peers)
   const onProgress = ({ done, total }: { done: number; total: number }): void =>
     out.live.show(() => `looking at ${plural(total, 'pin or name', 'pins and names')}: ${count(done)}`)
-  const result = await client.whatIf(lose, { signal, onProgress })
+  const result = await client.admin.whatIf(lose, { signal, onProgress })
   out.report(plain(result), () => whatIfText(result))
   return exitOf(result)
 }
@@ -95,7 +95,7 @@ async function checkSingleLosses(
   async function* simulateLosses(): AsyncGenerator<Safety & { lose: string }, void> {
     for (const [done, { lose, what }] of singles.entries()) {
       out.live.show(() => `${count(done)} of ${plural(singles.length, 'loss', 'losses')} looked at`)
-      const safety = await client.safetyWithout([what], { signal })
+      const safety = await client.admin.safetyWithout([what], { signal })
       const exit = exitOf({ network: safety, affected: [] })
       if (worst !== EXIT.integrity && exit !== EXIT.ok) worst = exit
       results.push({ ...safety, lose })

@@ -53,7 +53,7 @@ export function correctionCalls({ home, hostOf, restart }: Options): Calls {
       await recordPhraseSeen(home)
       const client = await clientOf(signal)
       if (!isPersonal((await client.node()).network)) return { isComplete: true }
-      const { failed } = await client.renewLeases({ keys: await keyIds(home), signal })
+      const { failed } = await client.admin.renewLeases({ keys: await keyIds(home), signal })
       return { isComplete: failed.length === 0 }
     },
     async computer() {

@@ -42,7 +42,7 @@ async function serve(home: string, invite?: string) {
     return { origin: url, authorization: `Bearer ${body.token}`, 'cairn-local-key': body.localKey ?? '' }
   }
   const open = async (): Promise<string> => {
-    const link = await client.page()
+    const link = await client.admin.page()
     await grantLocalAuthority(home, link, assert.unreachable)
     return link
   }
@@ -77,11 +77,11 @@ test('every local route refuses all but the sign-in of cairn open on this machin
       await isRefused('the key beside another token', { ...local, authorization: `Bearer ${node.token}` })
       const { token } = await node.access.tokens.add({ may: ['read', 'put'] })
       await isRefused('a restricted token', { ...local, authorization: `Bearer ${token}` })
-      await isRefused('a link that a token has made', await own.signIn(await own.client.page()))
+      await isRefused('a link that a token has made', await own.signIn(await own.client.admin.page()))
       await isRefused('cairn open on another node', await own.signIn(await other.open()))
       const elsewhere = await other.signIn(await other.open())
       await isRefused('the local key of another node', { ...elsewhere, origin: url })
-      const foreignLink = await own.client.page()
+      const foreignLink = await own.client.admin.page()
       await grantLocalAuthority(otherHome, foreignLink, assert.unreachable)
       await isRefused('cairn open --node', await own.signIn(foreignLink))
 
@@ -109,12 +109,12 @@ test('every local route refuses all but the sign-in of cairn open on this machin
       await isRefused('after 31 days', local)
       const revoked = await own.signIn(await own.open())
       const reply = await fetch(`${url}/v1/token`, { headers: revoked })
-      await own.client.tokens.rm(((await reply.json()) as { id: string }).id)
+      await own.client.admin.tokens.rm(((await reply.json()) as { id: string }).id)
       await isRefused('a revoked sign-in', revoked, 401)
 
       await rm(join(home, 'sign-ins'), { recursive: true })
       await writeFile(join(home, 'sign-ins'), '')
-      const [link, warnings] = [await own.client.page(), [] as string[]]
+      const [link, warnings] = [await own.client.admin.page(), [] as string[]]
       await grantLocalAuthority(home, link, (text) => warnings.push(text))
       assert.match(warnings.join(), /cannot back up or restore/)
       assert.is((await own.signIn(link))['cairn-local-key'], '', 'a sign-in without a writable directory')

@@ -143,7 +143,9 @@ checks('verify lists every entry that cannot be read, and compares the others', 
   await inScope(async ({ folder, cairn, put, node }) => {
     const tree = join(folder, 'tree')
     const cid = await put(tree, '--preserve')
-    const lost = await Promise.all(['a.txt', 'sub'].map((path) => node.client.locate(`${cid}/${path}`)))
+    const lost = await Promise.all(
+      ['a.txt', 'sub'].map((path) => node.client.content.locate(`${cid}/${path}`))
+    )
     const failing =
       <T>(read: (block: (typeof lost)[number], options?: object) => Promise<T>): typeof read =>
       (block, options) =>

@@ -3,9 +3,7 @@
  * temporary pin labelled `name@sequence`, which nodes of every version honour.
  */
 import { declinesRetention, replacedVersionName } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
 import type { Pins } from './pins.ts'
-import { removedIfExpired } from './read-before-update.ts'
 import type { Ref, Refs, Replaced, UploadRefs } from './ref-types.ts'
 import type { ReplacedCounts, Replacement, RetentionDependencies } from './replaced-pin.ts'
 
@@ -85,14 +83,4 @@ export function retainingRefs(deps: RetentionDependencies & { refs: UploadRefs }
       return replaced === undefined ? set : { ...set, replaced }
     }
   }
-}
-
-/** Like `retainReplaced`, but reads the name's current state first. */
-export async function retainCurrent(
-  deps: RetentionDependencies & { refs: Pick<Refs, 'get'> },
-  name: string,
-  options: { now: CID; signal: AbortSignal | undefined }
-): Promise<Replaced | undefined> {
-  const before = await removedIfExpired(deps.refs.get(name, { signal: options.signal }))
-  return before && retainReplaced(deps, before, options)
 }

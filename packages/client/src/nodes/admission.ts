@@ -28,28 +28,30 @@ export interface Expulsion extends Revocation {
 }
 
 export interface AdmissionCalls {
-  /** An invite string with which another machine can join the network. Limits need a private network. */
-  invite(options?: InviteLimits & Signalled): Promise<string>
   /** Replaces the network secret, so that no earlier invite works. @throws NO_MAJORITY unless forced */
   revokeInvites(options?: RevocationOptions & Signalled): Promise<Revocation>
   /** Removes a node, given by name or id, for good, and replaces the secret. @throws as `revokeInvites` */
   expel(node: string, options?: RevocationOptions & Signalled): Promise<Expulsion>
 }
 
+export async function createInvite(
+  nodes: Pick<Nodes, 'anyJson'>,
+  { signal, lifetimeMs, once }: InviteLimits & Signalled = {}
+): Promise<string> {
+  // JSON turns `Infinity` into null, as the route expects, but also NaN.
+  if (Number.isNaN(lifetimeMs) || lifetimeMs === -Infinity)
+    throw new RangeError(`${lifetimeMs} is not a lifetime`)
+  const hasLimits = lifetimeMs !== undefined || once
+  const message = hasLimits
+    ? nodes.anyJson(jsonPost('/v1/invites', { lifetimeMs, once }, signal))
+    : nodes.anyJson({ path: '/v1/invite', signal })
+  return toText(await message, 'invite')
+}
+
 const forced = (path: string, force: boolean | undefined): string => (force === true ? `${path}?force` : path)
 
-export function admissionCalls(nodes: Pick<Nodes, 'json' | 'anyJson'>, first: NodeAt): AdmissionCalls {
+export function admissionCalls(nodes: Pick<Nodes, 'json'>, first: NodeAt): AdmissionCalls {
   return {
-    async invite({ signal, lifetimeMs, once } = {}) {
-      // JSON turns `Infinity` into null, as the route expects, but also NaN.
-      if (Number.isNaN(lifetimeMs) || lifetimeMs === -Infinity)
-        throw new RangeError(`${lifetimeMs} is not a lifetime`)
-      const hasLimits = lifetimeMs !== undefined || once
-      const message = hasLimits
-        ? nodes.anyJson(jsonPost('/v1/invites', { lifetimeMs, once }, signal))
-        : nodes.anyJson({ path: '/v1/invite', signal })
-      return toText(await message, 'invite')
-    },
     revokeInvites: async ({ force, signal } = {}) =>
       (await nodes.json(first, {
         method: 'DELETE',

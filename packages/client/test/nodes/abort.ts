@@ -38,7 +38,7 @@ calls('a signal aborts a response after garbage collections', () => {
     sendLine()
   }
   return withServer(serve, async (client) => {
-    assert.is(await client.leave({ signal: stop.signal, onProgress }).catch((error) => error), reason)
+    assert.is(await client.admin.leave({ signal: stop.signal, onProgress }).catch((error) => error), reason)
   })
 })
 
@@ -49,7 +49,7 @@ calls('a redirect is not followed', () => {
     res.writeHead(307, { location: '/elsewhere' }).end()
   }
   return withServer(serve, async (client) => {
-    assert.is(await client.leave().catch(({ code }) => code), 'UNREACHABLE')
+    assert.is(await client.admin.leave().catch(({ code }) => code), 'UNREACHABLE')
     assert.equal(paths, ['/v1/leave'])
   })
 })

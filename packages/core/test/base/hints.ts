@@ -14,7 +14,7 @@ hints('translates CLI commands to library calls', () => {
     ],
     ['cairn status bafyx tells who should hold it', "client.status('bafyx') tells who should hold it"],
     ['stop that node first, or give this one another directory with --home', 'with `home`'],
-    ['cairn token add --may name:album', "client.tokens.add({ may: ['name:album'] })"],
+    ['cairn token add --may name:album', "client.admin.tokens.add({ may: ['name:album'] })"],
     ['wait for a member', 'wait for a member'],
     ['run the newer cairn that wrote it', 'run the newer cairn that wrote it']
   ] as const

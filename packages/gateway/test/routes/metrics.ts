@@ -183,7 +183,7 @@ metrics('a scrape reads only the counters of changed buckets, and survives a los
     assert.equal(await sizes(), expected)
   }
   try {
-    await node.client.tokens.add({ may: ['read'] })
+    await node.client.admin.tokens.add({ may: ['read'] })
     await node.buckets.create('idle')
     await node.client.bucket('my photos').put('a', 'abc')
     await becomes({ 'bucket=idle': 0, 'bucket=my photos': 3 })

@@ -140,7 +140,7 @@ test('a bucket that has expired begins again as encrypted as it was', async () =
     assert.is(await buckets.encrypted('plain'), undefined)
     assert.equal(await (await buckets.snapshot('objects')).settings(), { defaultEncryption: 'AES256' })
     const { cid } = await node.client.put('text', { ref: 'by-put' })
-    assert.ok(await node.client.isEncrypted(cid))
+    assert.ok(await node.client.content.isEncrypted(cid))
   } finally {
     client.destroy()
     await serving.close()

@@ -289,7 +289,7 @@ async function otherReaders({ node }: Served): Promise<void> {
   const { client, files } = node
   const getBlock = (cid: CID) => node.get(cid)
   assert.match(await messageOf(client.bucket(Bucket).get('small')), '"small" has S3 server-side encryption')
-  const root = await client.locate(Bucket)
+  const root = await client.content.locate(Bucket)
   assert.match(await messageOf(client.link(`${root}/small`, { server: 'http://a.invalid' })), 'only S3')
   const zip = await buffer(zipOf(root, { files, getBlock, signal: new AbortController().signal }))
   assert.ok(zip.includes(PLAIN) && zip.includes('"large": it has server-side encryption'))
@@ -301,8 +301,8 @@ async function otherReaders({ node }: Served): Promise<void> {
     assert.match(await messageOf(readFile(cid, getBlock, { isDecrypted: true }).next()), 'a file declares')
   }
   assert.is((await node.buckets.salvage(Bucket)).objectCount, 0)
-  await client.gc({ now: true })
-  assert.equal((await client.fsck()).problems, [])
+  await client.admin.gc({ now: true })
+  assert.equal((await client.admin.fsck()).problems, [])
 }
 
 async function disksRevealNothing(directory: string): Promise<void> {

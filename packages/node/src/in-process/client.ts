@@ -28,13 +28,15 @@ export function inProcessClient(
     { nodes, fetchBlock, encryption: { secrets, byDefault: undefined } },
     {
       events: ({ types, signal } = {}) => eventsOf(node.events(signal), types),
-      prove: (cid, options) => node.proofOf(parseCid(cid), options),
-      scrub: node.scrub,
-      scrubNetwork: node.scrubNetwork,
-      fsck: node.fsck,
-      importBucket: () => json({ path: '/v1/buckets/NAME/import' }) as Promise<never>, // only a server has it
-      leave: node.leave,
-      stop: node.stop
+      admin: {
+        prove: (cid, options) => node.proofOf(parseCid(cid), options),
+        scrub: node.scrub,
+        scrubNetwork: node.scrubNetwork,
+        fsck: node.fsck,
+        importBucket: () => json({ path: '/v1/buckets/NAME/import' }) as Promise<never>, // only a server has it
+        leave: node.leave,
+        stop: node.stop
+      }
     }
   )
 }

@@ -31,8 +31,8 @@ registry(
   scoped(async (use) => {
     const net = use(await openNodes(3, { config: { suspicionMinMs: 60_000 } }))
     const [a, b, c] = [net.at(0), net.at(1), net.at(2)]
-    const shared = await a.client.tokens.add({ may: ['read'], label: 'app' })
-    const local = await a.client.tokens.add({ may: ['put'], local: true })
+    const shared = await a.client.admin.tokens.add({ may: ['read'], label: 'app' })
+    const local = await a.client.admin.tokens.add({ may: ['put'], local: true })
     assert.equal([await verdictOf(a, shared.token), await verdictOf(a, local.token)], ['read', 'put'])
     assert.is(await verdictOf(b, local.token), 'unknown')
     for (const node of [b, c]) await becomes(node, a.token, 'all elsewhere')
@@ -46,7 +46,7 @@ registry(
     await eventually(async () => Date.now() >= usedMs, 'a later millisecond')
     assert.is(await verdictOf(c, shared.token), 'read elsewhere')
     const lastUse = async (node: CairnNode) =>
-      (await node.client.tokens.list()).find(({ label }) => label === 'app')?.lastUsedMs ?? 0
+      (await node.client.admin.tokens.list()).find(({ label }) => label === 'app')?.lastUsedMs ?? 0
     await eventually(async () => (await lastUse(a)) >= usedMs, 'the latest use of any node is listed')
     assert.is(await root(), rootBefore, 'a use is no commit')
 
@@ -75,16 +75,16 @@ registry(
     const [own, ofMember, ofApp, ofLocal, signedIn, added] = await Promise.all([
       ...[alone.token, b.token, shared.token, local.token].map((token) => verdictOf(alone, token)),
       alone.credentials.signIn(alone.credentials.addSignInCode()),
-      alone.client.tokens.add({ may: ['read'] }).catch((error: CairnError) => error.code)
+      alone.client.admin.tokens.add({ may: ['read'] }).catch((error: CairnError) => error.code)
     ])
     assert.equal([own, ofLocal, await verdictOf(alone, `${signedIn}`)], ['all', 'put', 'all'])
-    await alone.client.tokens.rm(`${(await alone.credentials.authenticate(`${signedIn}`))?.id}`)
+    await alone.client.admin.tokens.rm(`${(await alone.credentials.authenticate(`${signedIn}`))?.id}`)
     assert.is(await verdictOf(alone, `${signedIn}`), 'TOO_FEW_REPLICAS', 'it is no local sign-in any more')
     assert.equal([ofMember, ofApp, added], Array(3).fill('TOO_FEW_REPLICAS'))
     const [saved] = await alone.credentials.withLastUse([shared])
     assert.ok((saved?.lastUsedMs ?? 0) >= usedMs, 'the last use survives a restart')
-    await alone.client.tokens.rm(local.id)
-    assert.equal(await alone.client.tokens.list({ local: true }), [])
+    await alone.client.admin.tokens.rm(local.id)
+    assert.equal(await alone.client.admin.tokens.list({ local: true }), [])
   })
 )
 
@@ -92,8 +92,8 @@ registry(
   'in an open network a token is valid on its own node only',
   scoped(async (use) => {
     const net = use(await openNodes(2, { create: { open: true, replicas: 2 } }))
-    const { token, local } = await net.at(0).client.tokens.add({ may: ['read'] })
-    await net.at(0).client.tokens.list()
+    const { token, local } = await net.at(0).client.admin.tokens.add({ may: ['read'] })
+    await net.at(0).client.admin.tokens.list()
     assert.equal([local, await verdictOf(net.at(0), token)], [true, 'read'])
     for (const one of [token, net.at(0).token]) assert.is(await verdictOf(net.at(1), one), 'unknown')
   })
@@ -106,12 +106,12 @@ registry(
     const { credentials, client } = net.at(0)
     const signIn = async () => `${await credentials.signIn(credentials.addSignInCode())}`
     const tokens = [await signIn(), await signIn()]
-    const listed = await client.tokens.list()
+    const listed = await client.admin.tokens.list()
     assert.equal(
       listed.map(({ signIn, local }) => signIn && local),
       [true, true]
     )
-    await client.tokens.rm(`${listed[0]?.id}`)
+    await client.admin.tokens.rm(`${listed[0]?.id}`)
     const verdicts = (node: CairnNode) => Promise.all(tokens.map((token) => verdictOf(node, token)))
     assert.equal(await verdicts(net.at(0)), ['unknown', 'all'])
     await net.stopAll()

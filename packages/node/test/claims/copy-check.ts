@@ -178,7 +178,7 @@ test(
     const files = filesOf('counted', 6)
     const first = await update(client, 'docs', files)
     assert.ok(first.complete)
-    const leaf = await client.locate('docs/0/file')
+    const leaf = await client.content.locate('docs/0/file')
     const holders = []
     for (const node of net.nodes) if ((await node.sizes([leaf]))[0] !== undefined) holders.push(node)
     assert.is(holders.length, 3)

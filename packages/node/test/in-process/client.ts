@@ -138,7 +138,7 @@ inside('several nodes in one process form a network and report its events', () =
       assert.is(await (await two.client.get('shared')).text(), 'from one')
       assert.is((await two.client.status(cid)).verdict, 'healthy')
     } finally {
-      await two.client.stop()
+      await two.client.admin.stop()
     }
   })
 )

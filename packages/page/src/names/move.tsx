@@ -34,7 +34,7 @@ async function topFolders(signal: AbortSignal): Promise<Folders> {
     ({ section, root }) => section === 'Files' && root.code !== RAW_CODEC
   )
   const plainFolder = async ({ root, name }: NameEntry): Promise<string[]> => {
-    if (await client.isEncrypted(root, { signal })) return []
+    if (await client.content.isEncrypted(root, { signal })) return []
     return readNode(root, await client.getBlock(root, { signal })).type === 'file' ? [] : [name]
   }
   const results = await Promise.allSettled(candidates.slice(0, PAGE_ENTRIES).map(plainFolder))

@@ -60,7 +60,7 @@ async function inspect({ root, ref, bytes }: NameEntry, signal: AbortSignal): Pr
   const opener = createOpener((cid) => client.getBlock(cid, { signal }), secrets)
   const results = await Promise.allSettled([
     secrets.length > 0 && opener.head(root).then((head) => ({ plainBytes: head?.size })),
-    client.isEncrypted(root, { signal }).then((isEncrypted) => ({ isEncrypted })),
+    client.content.isEncrypted(root, { signal }).then((isEncrypted) => ({ isEncrypted })),
     typeOfRoot.then((type) => ({ isFolder: type !== 'file' })),
     measure().then((usage) => ({ usage }))
   ])

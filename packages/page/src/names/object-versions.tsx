@@ -28,7 +28,7 @@ export function ObjectVersions({ at, bucket }: { at: Route; bucket: WritableBuck
   const { run, isBusy, status } = useAction()
   const save = async (version: ObjectVersion): Promise<void> => {
     const client = connected(reader)
-    const isEncrypted = root !== undefined && (await client.isEncrypted(root))
+    const isEncrypted = root !== undefined && (await client.content.isEncrypted(root))
     const source = (isEncrypted ? treeSource : plainSource)(client, version.cid)
     await download(source, [{ ...entryOfObject(name, version), path: [] }])
   }

@@ -28,12 +28,12 @@ async function expel(machine: Peer): Promise<Result> {
   const name = nameOf(machine)
   const { nodes } =
     (await connected()
-      .expel(machine.id)
+      .admin.expel(machine.id)
       .catch(async (error: unknown) => {
         if (!CairnError.is(error, 'NO_MAJORITY')) throw error
         const warning = { title: 'Most machines do not answer', text: sentence(error.message) }
         const isForced = await confirmed({ ...warning, action: 'Expel anyway' })
-        return isForced ? connected().expel(machine.id, { force: true }) : undefined
+        return isForced ? connected().admin.expel(machine.id, { force: true }) : undefined
       })) ?? {}
   if (nodes === undefined) return undefined
   peers.value = peers.value.filter(({ id }) => id !== machine.id)

@@ -36,7 +36,7 @@ function Forget({ peer }: { peer: PeerInfo }) {
   const isRepaired = status.value?.verdict === 'healthy'
   if (!isOwner.value || !isRepaired || (peer.state !== 'dead' && peer.state !== 'left')) return null
   const forget = async (): Promise<undefined> => {
-    await client.value?.forget(peer.id)
+    await client.value?.admin.forget(peer.id)
     peers.value = peers.value.filter(({ id }) => id !== peer.id)
   }
   return (

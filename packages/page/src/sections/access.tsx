@@ -43,7 +43,7 @@ function rightsOf({ buckets, readOnly, noDelete, objectsOnly, prefix, policy }: 
 }
 
 async function listKeys(): Promise<Credential[]> {
-  return (await connected().s3Keys.list()).map((key) => {
+  return (await connected().admin.s3Keys.list()).map((key) => {
     const { id, label, expiresMs } = key
     const details = [label && id, rightsOf(key), usageOf(key)]
     return {
@@ -52,8 +52,8 @@ async function listKeys(): Promise<Credential[]> {
       title: label ?? id,
       details,
       expiresMs,
-      setLabel: (text) => connected().s3Keys.setLabel(id, text),
-      revoke: () => connected().s3Keys.rm(id)
+      setLabel: (text) => connected().admin.s3Keys.setLabel(id, text),
+      revoke: () => connected().admin.s3Keys.rm(id)
     }
   })
 }
@@ -61,7 +61,7 @@ async function listKeys(): Promise<Credential[]> {
 const SCOPES: Record<string, string> = { all: 'full access', put: 'upload' }
 
 async function listTokens(): Promise<Credential[]> {
-  return (await connected().tokens.list()).map((token) => {
+  return (await connected().admin.tokens.list()).map((token) => {
     const { id, label, may, local, signIn, expiresMs } = token
     const scopes = may.map(
       (scope) => SCOPES[scope] ?? fromRefName(scope.replace(/^name:/, 'write ').replace(/^read:/, 'read '))
@@ -73,7 +73,7 @@ async function listTokens(): Promise<Credential[]> {
       badge: id === rights.value.id && 'This browser',
       details: [label && id, scopes.join(', '), local && 'this node only', usageOf(token)],
       expiresMs,
-      revoke: () => connected().tokens.rm(id)
+      revoke: () => connected().admin.tokens.rm(id)
     }
   })
 }
@@ -251,7 +251,11 @@ function NewKey() {
       .split(/[\s,]+/)
       .filter(Boolean)
     const limit = field('rights') === '' ? {} : { [field('rights')]: true }
-    const key = await connected().s3Keys.add({ ...options, ...(buckets.length > 0 && { buckets }), ...limit })
+    const key = await connected().admin.s3Keys.add({
+      ...options,
+      ...(buckets.length > 0 && { buckets }),
+      ...limit
+    })
     return `AWS_ACCESS_KEY_ID=${key.id}\nAWS_SECRET_ACCESS_KEY=${key.secret}`
   }
   return (
@@ -274,7 +278,7 @@ function NewKey() {
 
 function NewToken() {
   const create: NewProps['create'] = async (field, options) =>
-    (await connected().tokens.add({ ...options, may: field('may').split(' ') })).token
+    (await connected().admin.tokens.add({ ...options, may: field('may').split(' ') })).token
   return (
     <NewCredential title="New token" create={create}>
       <label>

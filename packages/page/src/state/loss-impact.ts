@@ -28,7 +28,7 @@ export async function loadLossImpact(): Promise<void> {
   try {
     const impacts = new Map<PeerInfo['id'], Loss>()
     for (const { id } of online) {
-      const whatIf = await client.value?.safetyWithout([`node:${id}`])
+      const whatIf = await client.value?.admin.safetyWithout([`node:${id}`])
       if (whatIf === undefined) return
       impacts.set(id, lossOf(whatIf))
     }

@@ -12,7 +12,7 @@ export async function* zipOf(client: Client, target: string): AsyncGenerator<Uin
 }
 
 async function* entriesOf(client: Client, target: string) {
-  for await (const entry of client.getTree(target)) {
+  for await (const entry of client.content.getTree(target)) {
     const name = entry.path.join('/')
     if (name === '') continue
     // Zip readers on Windows treat it as a separator, so the file could land outside the folder.

@@ -186,7 +186,7 @@ async function readNames(entries: readonly NameEntry[], user: User): Promise<Ori
     const ref = entry.ref && (await readMovable(entry, user, 'Move'))
     const { name } = entry
     const { root, metadata } = ref ?? { root: entry.root, metadata: {} }
-    if (await connected().isEncrypted(root))
+    if (await connected().content.isEncrypted(root))
       throw new Error(`"${name}" is encrypted, so it stays at the top level.`)
     const tree = await openTree({ root, name, metadata })
     copies.push(await copyOf(tree, name, tree.isFile ? name : ''))

@@ -1,4 +1,4 @@
-/** Administrative calls for a node's operator: disks, resource usage, reachability and the deny list. */
+/** The calls of `client.admin` for one node: clock, disks, resource usage, reachability and the deny list. */
 import {
   type DiskStatus,
   type LeaseRenewal,
@@ -12,7 +12,7 @@ import type { CID } from 'multiformats/cid'
 import { jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
-export interface AdminCalls {
+export interface NodeCalls {
   /** Undefined if the first node's clock is plausible. */
   clockProblem(options?: Signalled): Promise<ClockProblem | undefined>
   /**
@@ -56,7 +56,7 @@ export interface AdminCalls {
   }
 }
 
-export function adminCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): AdminCalls {
+export function nodeCalls(nodes: Pick<Nodes, 'json'>, node: NodeAt): NodeCalls {
   const get = async <T>(path: string, { signal }: Signalled = {}) =>
     (await nodes.json(node, { path, signal })) as T
   const post = async <T>(path: string, request: object, { signal }: Signalled = {}) =>
