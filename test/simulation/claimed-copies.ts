@@ -191,4 +191,28 @@ test('a node that starts alone counts no copy that the others may have removed m
     await laptop.cairn('put /scans', { exit: 6, prints: /1\/3/ })
   }))
 
+test('a pin whose claims were on one lost disk has them again before the status is HEALTHY', () =>
+  simulate(SEED, async (sim) => {
+    const [server, ...laptops] = ['server', 'a', 'b', 'c', 'd'].map((name) => sim.host(name)) as [
+      Host,
+      ...Host[]
+    ]
+    const sleepers = laptops.map((host) => [host, `${FLAGS} --max-offline 3d`] as const)
+    await formNetwork(sim, [[server, '--capacity 0'], ...sleepers])
+    const [lost, ...others] = laptops as [Host, ...Host[]]
+    const files = someFiles(sim)
+    server.writeFiles('/docs', files)
+    await server.cairn('put /docs --name docs --no-encrypt')
+    await untilHealthy(sim, server)
+    await sim.sleep(MINUTE) // the holders confirm their copies
+
+    await switchOff(sim, others)
+    await server.cairn('put /docs --no-encrypt', { prints: /3\/3 replicas/ })
+    await switchOff(sim, [lost])
+    await switchOn(sim, others)
+    await server.cairn(`forget ${lost.name}`)
+    await untilHealthy(sim, server)
+    await server.cairn('fsck')
+  }))
+
 test.run()

@@ -4,7 +4,7 @@
  */
 import type { PeerId } from '@cairn/core'
 import { type ClaimCheckDeps, startClaimCheck } from './fsck/claim-check.ts'
-import { type ClaimWalkDeps, restoreAllClaims } from './fsck/claim-walk.ts'
+import { type ClaimWalkDeps, restoreAllClaims, restoreUnlistedClaims } from './fsck/claim-walk.ts'
 import { findLosses } from './fsck/name-walk.ts'
 import { type LossDetection, withLeaseWatch } from './health/lease-watch.ts'
 import { createLossCheck } from './health/loss-check.ts'
@@ -36,12 +36,14 @@ export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime)
 
 /**
  * After a loss, every walk checks claims. A lost block may be stored again through any name, and then lacks
- * the claims of the others.
+ * the claims of the others. Where nodes sleep, a new claim may be on a single disk although its block has all
+ * its copies, so every walk looks for it in the inventories.
  */
 async function walkNames(shell: LossDetectionDeps, options: WalkOptions): Promise<WalkResult> {
   const { losses } = shell
   const checksClaims = options.checksClaims || losses.hasLostBlocks
-  const result = await (checksClaims ? restoreAllClaims : findLosses)(shell, options)
+  const routineWalk = shell.sleepers.isActive() ? restoreUnlistedClaims : findLosses
+  const result = await (checksClaims ? restoreAllClaims : routineWalk)(shell, options)
   const isAllClaimed = checksClaims && result.gap === undefined
   const hasLostBlocks = result.lost.length > 0 || (losses.hasLostBlocks && !isAllClaimed)
   if (hasLostBlocks !== losses.hasLostBlocks) {

@@ -21,8 +21,13 @@ export function ownerTagOf(owner: PeerId, sha256: Crypto['sha256']): number {
 
 export type TaggedRegister = Pick<ListedClaim, 'claimant' | 'sequence' | 'live'>
 
+/** The tag under which a row names all claims of an owner at once. */
+export const ANY_CLAIMANT = 0
+
+const claimantTagOf = (claimant: string): number => Number.parseInt(claimant.slice(-8), 16)
+
 export function taggedRegister({ claimant, sequence, live }: Register): TaggedRegister {
-  return { claimant: Number.parseInt(claimant.slice(-8), 16), sequence, live }
+  return { claimant: claimantTagOf(claimant), sequence, live }
 }
 
 /** The tombstone among these registers of a block that ends the claim, if any. */
@@ -94,6 +99,12 @@ export function isClaimedCopy(
   among?: readonly number[]
 ): boolean {
   return owners === undefined ? !isUnclaimed : owners.some((owner) => among?.includes(owner) ?? true)
+}
+
+/** False only if the copy's row names its claims, and none of them is of these claimants. */
+export function mayHaveClaimOf({ claims }: ListedCopy, claimants: readonly string[]): boolean {
+  const tags = [ANY_CLAIMANT, ...claimants.map(claimantTagOf)]
+  return claims?.some(({ claimant }) => tags.includes(claimant)) ?? true
 }
 
 /** The blocks on which a row has seen claims end. */

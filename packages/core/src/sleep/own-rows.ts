@@ -3,7 +3,7 @@ import { groupOf } from '../anti-entropy/messages.ts'
 import type { LocalSummaries } from '../anti-entropy/state.ts'
 import type { BlockKey } from '../base/block.ts'
 import { isUnclaimed, type Register } from '../claims/claim.ts'
-import { byBlock, type SlotRows, taggedRegister, tombstoneOf } from './listed-copies.ts'
+import { ANY_CLAIMANT, byBlock, type SlotRows, taggedRegister, tombstoneOf } from './listed-copies.ts'
 import {
   type BlockId,
   blockIdOf,
@@ -19,7 +19,7 @@ const LOG_LIMIT = { bytesPerBlock: 96, bytes: 64 * 1024 }
 /** Live claims that a row names for one block. Beyond that it names only their owners. */
 const BLOCK_CLAIMS_MAX = 8
 /** Stands for all claims of an owner. No tombstone ends it. */
-const ANY_CLAIM = { claimant: 0, sequence: 0, live: true }
+const ANY_CLAIM = { claimant: ANY_CLAIMANT, sequence: 0, live: true }
 
 /** Beyond this size, the rows that the oldest batches still supply are published again. */
 export function logBytesMax(storedBlocks: number): number {

@@ -34,7 +34,6 @@ export async function sleepingPartOf(
   const { replicas, claimants } = request
   const isLive = claimants[0].live
   const copies = isLive ? await sleepers.sleepingCopies(counted) : new Map<BlockKey, ListedCopies>()
-  if (copies.size > 0 && sleepers.isOutOfTouch()) copies.clear()
   const deferred = await sleepers.deferClaims(request, copies)
   const asleepWith = (key: BlockKey) => copies.get(key)?.claimedAsleep ?? []
   const settledLater = (key: BlockKey): SettledBlock => {

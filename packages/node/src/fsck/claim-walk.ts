@@ -1,31 +1,53 @@
 /**
  * The walk that claims again whatever the user's names retain and do not claim. It follows a rescue by the
- * mark, a miscount and a loss of blocks. In a network without marks it also runs periodically.
+ * mark, a miscount and a loss of blocks, and where nodes sleep any event that may have cost a disk. In a
+ * network without marks it also runs periodically.
  */
-import { CairnError, claimSequence } from '@cairn/core'
-import type { CheckedName } from '../claims/checked-names.ts'
+import { CairnError, claimSequence, type Retention } from '@cairn/core'
+import { type CheckedName, claimantsOf } from '../claims/checked-names.ts'
 import type { Finding } from '../claims/findings.ts'
 import { type RestoreClaimsDeps, restoreClaims } from '../claims/restore-claims.ts'
 import { titleOf } from '../health/name-status.ts'
 import type { WalkOptions, WalkResult } from '../health/walker.ts'
-import { type ClaimRepair, checkName } from './name-check.ts'
-import { type NameWalkDeps, walkOwnNames } from './name-walk.ts'
+import { ownKeyIds } from '../shell/own-keys.ts'
+import { type ClaimRepair, checkName, type Walk } from './name-check.ts'
+import { type NameWalkDeps, walkOwnNames, walkTogether } from './name-walk.ts'
 
 export type ClaimWalkDeps = NameWalkDeps & RestoreClaimsDeps
 
 /** It also finds the lost blocks. */
 export function restoreAllClaims(shell: ClaimWalkDeps, options: WalkOptions): Promise<WalkResult> {
+  return walkOwnNames(shell, options, (walk, names) =>
+    checkClaims(shell, walk, names, async (_, keys) => new Set(keys))
+  )
+}
+
+/** The same for the claims that no inventory lists, so that only those are requested from their holders. */
+export function restoreUnlistedClaims(shell: ClaimWalkDeps, options: WalkOptions): Promise<WalkResult> {
   return walkOwnNames(shell, options, async (walk, names) => {
-    const repair: ClaimRepair = {
-      claim: (name, blocks) => claimAgain(shell, walk.result, name, blocks),
-      onMissingInGroup: (group, blocks) => passTombstones(shell, group, blocks)
-    }
-    // A claim group only repeats the trees of its pins, but it has their claims, so it comes first.
-    const { groups = [], others = [] } = Object.groupBy(names, ({ kind }) =>
-      kind === 'claim-group' ? 'groups' : 'others'
+    await walkTogether(walk, names) // otherwise each name would send inquiries of its own
+    await checkClaims(shell, walk, names, ({ record }, keys) =>
+      shell.sleepers.withoutListedClaim(keys, claimantsOf(shell, record, ownKeyIds(shell)).protecting)
     )
-    for (const { record } of [...groups, ...others]) await checkName(walk, record, repair)
   })
+}
+
+async function checkClaims(
+  shell: ClaimWalkDeps,
+  walk: Walk,
+  names: readonly Retention[],
+  doubtfulAmong: ClaimRepair['doubtfulAmong']
+): Promise<void> {
+  const repair: ClaimRepair = {
+    doubtfulAmong,
+    claim: (name, blocks) => claimAgain(shell, walk.result, name, blocks),
+    onMissingInGroup: (group, blocks) => passTombstones(shell, group, blocks)
+  }
+  // A claim group only repeats the trees of its pins, but it has their claims, so it comes first.
+  const { groups = [], others = [] } = Object.groupBy(names, ({ kind }) =>
+    kind === 'claim-group' ? 'groups' : 'others'
+  )
+  for (const { record } of [...groups, ...others]) await checkName(walk, record, repair)
 }
 
 /** A failure does not end the walk. */

@@ -49,6 +49,8 @@ export interface Walk {
 }
 
 export interface ClaimRepair {
+  /** Those of the name's blocks whose claims are to be checked. */
+  doubtfulAmong(name: CheckedName, keys: readonly BlockKey[]): Promise<ReadonlySet<BlockKey>>
   /** Resolves to true if that has claimed all blocks of the name. */
   claim(name: CheckedName, unclaimed: readonly Finding[]): Promise<boolean>
   onMissingInGroup(group: CheckedName, missing: readonly Finding[]): Promise<void>
@@ -121,7 +123,9 @@ async function checkTrees(
     const scan = reach === 'earlier' ? walk.uncachedScan : walk.scan
     for await (const blocks of scan.blocksBelow(roots, scope)) {
       if (blocks.some(({ held }) => !held)) walk.generation++
-      const suspects = blocks.filter(({ held }) => !held || (checksClaims && !isRepinned))
+      const keys = blocks.map(({ key }) => key)
+      const doubtful = checksClaims && !isRepinned ? await repair.doubtfulAmong(name, keys) : undefined
+      const suspects = blocks.filter(({ held, key }) => !held || doubtful?.has(key))
       const findings = (await findingsAmong(shell, name, reachOf, suspects)).filter(
         ({ held, tombstone }) => !held || tombstone !== undefined || isClaimedHere(shell, record)
       )

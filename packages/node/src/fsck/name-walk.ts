@@ -30,13 +30,19 @@ export function findLosses(shell: NameWalkDeps, options: WalkOptions): Promise<W
     const { damaged = [], sound = [] } = Object.groupBy(names, ({ damage }) =>
       damage === 'accepted' ? 'damaged' : 'sound'
     )
-    const roots = sound.flatMap(({ record }) => rootsOf(record))
-    let isAnyMissing = false
-    for await (const blocks of walk.scan.blocksBelow(roots, scopeOf(shell, walk.generation, [])))
-      isAnyMissing ||= blocks.some(({ held }) => !held)
-    if (isAnyMissing) walk.generation++
+    const isAnyMissing = await walkTogether(walk, sound)
     for (const { record } of isAnyMissing ? names : damaged) await checkName(walk, record)
   })
+}
+
+/** Looks up the blocks of all these names in full batches. Returns true if one of them is missing. */
+export async function walkTogether(walk: Walk, names: readonly Retention[]): Promise<boolean> {
+  const roots = names.flatMap(({ record }) => rootsOf(record))
+  let isAnyMissing = false
+  for await (const blocks of walk.scan.blocksBelow(roots, scopeOf(walk.shell, walk.generation, [])))
+    isAnyMissing ||= blocks.some(({ held }) => !held)
+  if (isAnyMissing) walk.generation++
+  return isAnyMissing
 }
 
 /** Lists the user's names, and has `visit` check them. */

@@ -7,7 +7,7 @@ import type { Claimant } from './uploads.ts'
 export interface ListedCopies {
   /** The sleepers that have confirmed a copy, whoever claims it. */
   readonly asleep: readonly PeerId[]
-  /** The sleepers whose copy has a claim of this node's user. Only these count for that user. */
+  /** The sleepers whose copy is known to have a claim of this node's user. Only these count for that user. */
   readonly claimedAsleep: readonly PeerId[]
   /** The same for a claim of this key. */
   asleepWithClaimOf(owner: PeerId): readonly PeerId[]
@@ -57,10 +57,10 @@ export interface Sleepers {
   /** Has no entry for a block that no sleeper has confirmed. */
   sleepingCopies(keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>>
   /**
-   * Whether this node has reached no other since its start, and one of them has the user's key. That node may
-   * have ended claims while this one was off.
+   * The blocks on which no online or sleeping node lists a claim of these claimants, and for which no claim
+   * waits on this node.
    */
-  isOutOfTouch(): boolean
+  withoutListedClaim(keys: readonly BlockKey[], claimants: readonly string[]): Promise<Set<BlockKey>>
   /**
    * Journals claims on blocks that only sleepers have, under another claim of this node's user, and
    * tombstones that must follow such claims. They are delivered when a holder wakes. Returns the keys that

@@ -11,6 +11,7 @@ import {
   isPeerOnline,
   isUncounted,
   listedBlocks,
+  mayHaveClaimOf,
   onlineStoringMembers,
   ownersOf,
   ownerTagOf,
@@ -79,6 +80,23 @@ export async function unlistedBlocks(
   const isListed = (key: BlockKey, rows: SlotRows): boolean =>
     rows.some(({ parts }) => parts.some(({ ids }) => ids.includes(blockIdOf(key))))
   return new Set(keys.filter((key, i) => !isListed(key, stored[i] as SlotRows)))
+}
+
+export async function withoutListedClaim(
+  { core: { holders } }: CopiesDeps,
+  table: InventoryTable,
+  keys: readonly BlockKey[],
+  claimants: readonly string[]
+): Promise<Set<BlockKey>> {
+  const stored = await table.readSlots(keys.map(slotOf))
+  const sources = [...table.sources().values()]
+  const present = sources.filter(({ origin }) => isPeerOnline(holders, origin) || isAsleep(holders, origin))
+  const numbers = new Set(present.map(({ number }) => number))
+  const isClaimed = (key: BlockKey, rows: SlotRows): boolean => {
+    const { copies = [] } = listedBlocks(rows).get(blockIdOf(key)) ?? {}
+    return copies.some((copy) => numbers.has(copy.source) && mayHaveClaimOf(copy, claimants))
+  }
+  return new Set(keys.filter((key, i) => !isClaimed(key, stored[i] as SlotRows)))
 }
 
 export interface CountPorts {

@@ -1,11 +1,11 @@
 /** What the inventories say about the copies on sleeping nodes. It needs no other subsystem. */
-import { isAsleep, members, sleepingStoringMembers } from '@cairn/core'
+import { type BlockKey, isAsleep, members, sleepingStoringMembers } from '@cairn/core'
 import { offlineNodes } from '../shell/node-list.ts'
 import { sharesClaims } from '../shell/own-keys.ts'
 import { onlineNodes } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
-import type { Sleepers } from '../shell/sleep.ts'
-import { type ListedCopiesDeps, listedCopies, unlistedBlocks } from './copies.ts'
+import type { ListedCopies, Sleepers } from '../shell/sleep.ts'
+import { type ListedCopiesDeps, listedCopies, unlistedBlocks, withoutListedClaim } from './copies.ts'
 import { areAllHoldersAsleep, isListed } from './deferred-claims.ts'
 import type { SleepFiles } from './sleep-files.ts'
 import { isActive } from './state.ts'
@@ -15,6 +15,11 @@ type SleepersDeps = ListedCopiesDeps & Pick<Shell, 'id' | 'home'>
 export function createSleepers(shell: SleepersDeps, files: SleepFiles): Sleepers {
   const { table, deferred } = files
   const { core } = shell
+  const countedCopies = async (keys: readonly BlockKey[]): Promise<Map<BlockKey, ListedCopies>> => {
+    const copies = await listedCopies(shell, table, keys)
+    if (isOutOfTouch(shell)) for (const [key, one] of copies) copies.set(key, { ...one, claimedAsleep: [] })
+    return copies
+  }
   return {
     isActive: () => isActive(files),
     lossDigests() {
@@ -24,13 +29,16 @@ export function createSleepers(shell: SleepersDeps, files: SleepFiles): Sleepers
     unlistedSleepers: () =>
       sleepingStoringMembers(core.holders).filter((id) => table.sources().get(id)?.isComplete !== true),
     unlistedBlocks: async (keys) => (isActive(files) ? await unlistedBlocks(shell, table, keys) : new Set()),
-    listedCopies: async (keys) => (isActive(files) ? await listedCopies(shell, table, keys) : new Map()),
+    listedCopies: async (keys) => (isActive(files) ? await countedCopies(keys) : new Map()),
     async sleepingCopies(keys) {
       if (sleepingStoringMembers(core.holders).length === 0) return new Map()
-      const copies = await listedCopies(shell, table, keys)
+      const copies = await countedCopies(keys)
       return new Map([...copies].filter(([, { asleep }]) => asleep.length > 0))
     },
-    isOutOfTouch: () => members(core.membership).length <= 1 && isOwnNodeOffline(shell),
+    withoutListedClaim(keys, claimants) {
+      const undeferred = keys.filter((key) => !deferred.hasClaimOn(key))
+      return withoutListedClaim(shell, table, undeferred, claimants)
+    },
     deferClaims: (request, copies) =>
       deferred.defer(request, copies.size > 0 && mayDeferClaims(shell) ? copies : new Map()),
     async deferTombstones(request) {
@@ -46,6 +54,14 @@ export function createSleepers(shell: SleepersDeps, files: SleepFiles): Sleepers
 
 function isOwnNodeOffline(shell: SleepersDeps): boolean {
   return offlineNodes(shell).some((peer) => sharesClaims(shell, peer))
+}
+
+/**
+ * Whether this node has reached no other since its start, and one of them has the user's key. That node may
+ * have ended claims while this one was off, so the inventories prove none.
+ */
+function isOutOfTouch(shell: SleepersDeps): boolean {
+  return members(shell.core.membership).length <= 1 && isOwnNodeOffline(shell)
 }
 
 /**
