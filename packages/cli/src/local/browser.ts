@@ -4,10 +4,17 @@ import { once } from 'node:events'
 import { setTimeout as wait } from 'node:timers/promises'
 import { servePrivateRedirect } from './private-redirect.ts'
 
+interface Opener {
+  command: string
+  args: string[]
+  input?: string
+}
+
 /** Each platform's command for opening a URL in the default browser. */
-const OPENERS: Partial<Record<NodeJS.Platform, readonly string[]>> = {
-  darwin: ['open'],
-  win32: ['rundll32', 'url.dll,FileProtocolHandler']
+const OPENERS: Partial<Record<NodeJS.Platform, (url: string) => Opener>> = {
+  // Every user of a Mac can read the arguments of `open`, but not the input of a script.
+  darwin: (url) => ({ command: 'osascript', args: ['-'], input: `open location ${JSON.stringify(url)}\n` }),
+  win32: (url) => ({ command: 'rundll32', args: ['url.dll,FileProtocolHandler', url] })
 }
 /** The wait for the browser's first request, ms. A cold start from a hard disk can take a minute. */
 const BROWSER_START_MS = 120_000
@@ -32,10 +39,13 @@ export async function startBrowser(link: string, signal: AbortSignal): Promise<b
 
 /** Undefined if the command is not installed. An opener that succeeds may exit before the browser starts. */
 function startOpener(url: string): Promise<{ failed: Promise<void> } | undefined> {
-  const [command = '', ...args] = OPENERS[process.platform] ?? ['xdg-open']
-  const child = spawn(command, [...args, url], { detached: true, stdio: 'ignore' })
+  const { command, args, input } = OPENERS[process.platform]?.(url) ?? { command: 'xdg-open', args: [url] }
+  const child = spawn(command, args, { detached: true, stdio: ['pipe', 'ignore', 'ignore'] })
   child.unref()
-  const failed = new Promise<void>((resolve) => child.once('exit', (code) => code !== 0 && resolve()))
+  const failed = new Promise<void>((resolve) => {
+    child.once('exit', (code) => code !== 0 && resolve())
+    child.stdin.on('error', () => resolve()).end(input)
+  })
   return once(child, 'spawn').then(
     () => ({ failed }),
     () => undefined

@@ -12,9 +12,10 @@ import { inTempFolder } from '../support/run.ts'
 const LINK = 'http://127.0.0.1:7401/#sign-in=secret'
 const NOBODY = 65_534
 
-/** Runs the work with a desktop whose `xdg-open` is this shell script. */
+/** Runs the work with a desktop whose `xdg-open` and `osascript` are this shell script. */
 async function withOpener(folder: string, script: string, work: () => Promise<void>): Promise<void> {
-  await writeFile(join(folder, 'xdg-open'), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
+  for (const command of ['xdg-open', 'osascript'])
+    await writeFile(join(folder, command), `#!/bin/sh\n${script}\n`, { mode: 0o755 })
   const { PATH, DISPLAY } = process.env
   Object.assign(process.env, { PATH: `${folder}:${PATH}`, DISPLAY: ':0' })
   try {
@@ -42,6 +43,22 @@ test("the browser's arguments have no secret, and only their user is redirected 
       assert.not.match(refusal, 'secret')
       assert.match(await answerTo(0), `location: ${LINK}`)
       assert.ok(await started)
+    })
+  })
+})
+
+test('on macOS the link is the input of the opener, and none of its arguments', async () => {
+  const { platform } = process
+  if (platform === 'win32') return console.log('SKIPPED: needs a shell')
+  await inTempFolder(async (folder) => {
+    const file = join(folder, 'call')
+    await withOpener(folder, `{ echo "$@"; cat; } > ${file}.new; mv ${file}.new ${file}`, async () => {
+      Object.defineProperty(process, 'platform', { value: 'darwin' })
+      const started = startBrowser(LINK, AbortSignal.timeout(60_000))
+      Object.defineProperty(process, 'platform', { value: platform })
+      assert.ok(await started)
+      const call = await until(() => readFile(file, 'utf8').catch(() => undefined), { limitMs: 30_000 })
+      assert.is(call, `-\nopen location "${LINK}"\n`)
     })
   })
 })
