@@ -377,6 +377,7 @@ export {
   withTrailingHorizon
 } from './refs/rules/horizon.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
+export { withoutLastWrite } from './refs/rules/last-write.ts'
 export { decodePin, decodeRecord, facetsOf, hasBucketHistory, recordType } from './refs/rules/meaning.ts'
 export {
   encodeField,

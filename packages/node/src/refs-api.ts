@@ -36,8 +36,9 @@ export function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Sibling
     async set(name, request, owner = shell.id, { onProgress, restricted } = {}) {
       refuseCid(name, request)
       const by = siblings.signers().find(({ id }) => id === owner) ?? signerOf(shell, owner)
+      const update = { ...request, ignoresMaintenance: true }
       // Any node may update the network's names, so a split vote is resolved automatically.
-      return await ownNames.set(name, by === shell ? request : { settle: true, ...request }, by, {
+      return await ownNames.set(name, by === shell ? update : { settle: true, ...update }, by, {
         onProgress,
         restricted
       })

@@ -8,6 +8,7 @@ import { retainedRecords } from './retained-blocks.ts'
 const HISTORY_FIELDS: readonly FieldName[] = [
   'digests',
   'replaced',
+  'lastWrite',
   'damage',
   'acceptedLosses',
   'recoveries',

@@ -133,7 +133,7 @@ async function metadataOf(
   root: UploadRoot
 ): Promise<Record<string, string>> {
   const inherited = {
-    ...withoutFields(before?.metadata ?? {}, 'digests'),
+    ...withoutFields(before?.metadata ?? {}, 'digests', 'lastWrite'),
     ...encodeFields({ digests: earlierDigests?.length ? earlierDigests : undefined }),
     ...metadata,
     ...encodeFields({ digests: root.digests && digestsAfter(earlierDigests, root.digests) })

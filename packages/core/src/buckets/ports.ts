@@ -28,6 +28,8 @@ export interface BucketProposal<Ref, Update> {
   readonly metadata: BucketMetadata
   /** The update frees space, so full nodes accept its blocks. */
   readonly reserve: boolean
+  /** It commits no write, and so fails no user's compare-and-swap. */
+  readonly isMaintenance?: boolean
 }
 
 export interface BucketRegister<Ref, Update> {

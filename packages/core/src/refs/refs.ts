@@ -159,7 +159,7 @@ export function reconfigurationOf(
   const best = entry?.best?.record
   const hasOpenChange = entry !== undefined && openChanges(entry).length > 0
   // Pending proposals under the shared key may be superseded, and a withdrawal may split the votes.
-  const want = { owner, name, settle: !isOwnKey(refs.table, owner) || hasOpenChange }
+  const want = { owner, name, settle: !isOwnKey(refs.table, owner) || hasOpenChange, isMaintenance: true }
   const isStranded = (pin: RefRecord): boolean =>
     refs.roster === undefined && holders !== undefined
       ? isStrandedExpiringPin(holders, pin)

@@ -27,6 +27,7 @@ export const FIELD_EXAMPLES: { [N in FieldName]: [key: string, text: string, val
     '1 cid 20 2 3 1',
     { root: 'cid', atMs: 20, unread: 2, hidden: 3, allowShrink: true }
   ],
+  lastWrite: ['last-write', `3 5 6 ${PREFIX}`, { written: 3, since: 5, sequence: 6, predecessor: PREFIX }],
   damage: ['damaged', '1', 'unaccepted'],
   acceptedLosses: ['damaged.accepted', '2 a0', { count: 2, filter: 0xa0n }],
   recoveries: ['recovered.epochs', '1:5:ab', [{ epoch: 1, since: 5, id: 'ab' }]],

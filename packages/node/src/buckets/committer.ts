@@ -181,9 +181,9 @@ async function swap(
   shell: CommitterDeps,
   { refs, onOverlay }: CommitterParts,
   name: string,
-  { from, to, metadata, reserve }: BucketProposal<RefRecordView, Update>
+  { from, to, metadata, reserve, isMaintenance }: BucketProposal<RefRecordView, Update>
 ): Promise<RefRecordView> {
-  const request = { ifSequence: from?.sequence ?? 0, metadata }
+  const request = { ifSequence: from?.sequence ?? 0, metadata, isMaintenance }
   const before = from?.root
   if (to === 'removed') {
     return await shell.refs.set(name, { ...request, root: undefined, settle: true }, shell.claimer, {

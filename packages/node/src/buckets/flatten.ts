@@ -81,6 +81,7 @@ export async function flattenBucket(
     const to = { root: flattened.root, before: ref.root, nodes: flattened.blocks, reserve: true }
     await bucketRefs.point(name, to, {
       ifSequence: ref.sequence,
+      isMaintenance: true,
       metadata: withEdit(ref, ref.metadata, undefined)
     })
     return true

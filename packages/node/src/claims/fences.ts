@@ -63,5 +63,5 @@ export async function approachFence(
   // A recovery begins a new epoch, whose claims outrank every sequence of the earlier ones.
   const request: RefRequest =
     former === undefined ? { root: undefined, ifSequence: 0, settle: true } : { root: 'same', recover: true }
-  return await shell.refs.set(ref.name, request, by, { claimGroup: true })
+  return await shell.refs.set(ref.name, { ...request, isMaintenance: true }, by, { claimGroup: true })
 }

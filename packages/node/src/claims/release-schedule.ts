@@ -41,7 +41,11 @@ async function fenceRenewal({ shell }: ClaimsState, record: RefRecord): Promise<
   const claimants = [claimantOf({ kind: 'ref', owner, id }, crypto.sha256)]
   const claim = await claimOf(shell, keyOf(root), { claimants, replicas })
   if (claim?.live === true && claim.sequence > claimSequence(record))
-    await refs.set(name, { root: undefined, ifSequence: sequence, settle: true }, claimer)
+    await refs.set(
+      name,
+      { root: undefined, ifSequence: sequence, settle: true, isMaintenance: true },
+      claimer
+    )
 }
 
 /** Releases the fallbacks that are no longer needed. @throws the first failure, after all other names */

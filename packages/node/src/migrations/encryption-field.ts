@@ -21,5 +21,5 @@ export async function recordDefaultEncryption(
   // A later record gets its own turn.
   if (sequence !== record.sequence) return
   const update = { metadata: withLeadingFields(metadata, { defaultEncryption }), ifSequence: sequence }
-  await shell.refs.set(name, { ...update, root: 'same', settle: true }, shell.claimer)
+  await shell.refs.set(name, { ...update, root: 'same', settle: true, isMaintenance: true }, shell.claimer)
 }

@@ -52,7 +52,7 @@ async function commitEmpty(
   const by = ownKey(shell, owner)
   if (by === undefined) return
   try {
-    await shell.refs.set(name, { ...request, settle: true }, by, { claimGroup: true })
+    await shell.refs.set(name, { ...request, settle: true, isMaintenance: true }, by, { claimGroup: true })
   } catch (error) {
     if (!CairnError.is(error, 'REF_STALE') && !CairnError.is(error, 'REF_CONFLICT')) throw error
   }

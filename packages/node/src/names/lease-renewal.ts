@@ -195,7 +195,8 @@ async function renewOne(
   // A pin that was made at night may have had few voters, and needs no quorum.
   if (by !== undefined && recordType(record) === 'pin')
     return await setPinRef({ refs: shell.refs, claimer: by }, record.name, { root: 'same' })
-  await shell.refs.set(record.name, { root: 'same', settle: true }, by).catch((cause: unknown) => {
+  const update = { root: 'same', settle: true, isMaintenance: true } as const
+  await shell.refs.set(record.name, update, by).catch((cause: unknown) => {
     if (!CairnError.is(cause, 'TOO_FEW_REPLICAS')) throw cause
     const state =
       context.isAmongFriends === true && willBeHandedOver(context, record)

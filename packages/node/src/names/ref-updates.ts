@@ -28,7 +28,8 @@ import {
   recreatedBody,
   refFailure,
   refId,
-  signRef
+  signRef,
+  withoutLastWrite
 } from '@cairn/core'
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -159,7 +160,7 @@ async function lowerClaims(
   { crypto, replicaChange }: Pick<Claimer, 'crypto'> & Attempt
 ): Promise<RefResult | undefined> {
   try {
-    const want = { owner, name, root: 'same', ifSequence: sequence } as const
+    const want = { owner, name, root: 'same', ifSequence: sequence, isMaintenance: true } as const
     const result = await runWriter(state, want, { crypto, replicaChange })
     return result.type === 'acknowledged' ? result : undefined
   } catch (error) {
@@ -235,12 +236,13 @@ function makesFirstClaims(
   return isCreation && adoptedUploads(body, shell.claimer.id).uploads.length === 0
 }
 
-/** The draft, without what it has inherited from a name that was removed or has expired. */
+/** The draft, without what it has inherited from maintenance, or from a name that was removed or has expired. */
 async function bodyToSign(
   { shell }: RefsState,
   want: RefWant,
-  { body, chain }: Draft & { type: 'draft' }
+  { body: draft, chain }: Draft & { type: 'draft' }
 ): Promise<RefBody> {
+  const body = want.isMaintenance === true ? draft : withoutLastWrite(draft)
   const last = chain.at(-1)
   if (last === undefined || !mayCreateName(want)) return body
   const { record: former, receipts } = last

@@ -82,7 +82,8 @@ function* checkpoint<Ref extends BucketRecord, Changes>(
     from,
     to,
     metadata,
-    reserve: false
+    reserve: false,
+    isMaintenance: entries.length === 0
   })) as LiveBucket<Ref>
   leader.header = header
   leader.entries = leader.entries.slice(entries.length)

@@ -42,7 +42,13 @@ export function* readClosed<Ref extends BucketRecord, Update, Changes>(
       const { entries, inDoubt } = log
       const to = entries.length === 0 ? 'same' : yield* ports.fold(ref as LiveBucket<Ref>, entries, inDoubt)
       const metadata = withoutFields(metadataAfter(ref.metadata, entries), 'log')
-      return { ref: yield* register.swap(name, { from: ref, to, metadata, reserve: full !== undefined }) }
+      const proposal = {
+        from: ref,
+        metadata,
+        reserve: full !== undefined,
+        isMaintenance: entries.length === 0
+      }
+      return { ref: yield* register.swap(name, { ...proposal, to }) }
     }
   })
   return ref

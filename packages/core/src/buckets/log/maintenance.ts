@@ -133,7 +133,8 @@ export function* endLog<Ref extends BucketRecord, Changes>(
         from: ref,
         to: 'same',
         metadata: ref.metadata,
-        reserve: false
+        reserve: false,
+        isMaintenance: true
       })
   } catch (error) {
     if (isSwapConflict(error)) return // the next tick finds the other member's fence

@@ -5,6 +5,7 @@
 import type { PeerId } from '../../base/block.ts'
 import type { KnownRef, RefEntry } from './entry.ts'
 import { isContested } from './finality.ts'
+import { asMaintenance, hasSeenLastWrite } from './last-write.ts'
 import { facetsOf, recordType } from './meaning.ts'
 import { metadataAfter } from './promotion.ts'
 import {
@@ -29,7 +30,7 @@ export interface RefUpdateOptions {
   lifetimeMs?: number | undefined
   /** Number of earlier roots whose blocks are retained. */
   keep?: number | undefined
-  /** Compare-and-swap on the sequence. 0 for a ref that must not exist yet. */
+  /** Compare-and-swap: nobody has written the ref since this sequence. 0 for a ref that must not exist yet. */
   ifSequence?: number | undefined
   /** Supersede conflicting proposals of which none is committed. */
   settle?: boolean | undefined
@@ -48,6 +49,13 @@ export interface RefWant extends RefUpdateOptions {
   metadata?: RefBody['metadata'] | undefined
   /** Compare-and-swap on the root. */
   ifRoot?: Uint8Array | undefined
+  /**
+   * Maintenance records do not fail `ifSequence`. That suits users, but not a node that has computed claims or
+   * metadata from the very record that it means to follow.
+   */
+  ignoresMaintenance?: boolean | undefined
+  /** No user has requested the update, and it leaves the content and the settings as they are. */
+  isMaintenance?: boolean | undefined
   /** Skip the proof of absence, because a second first record would do no harm. For pins. */
   anew?: boolean | undefined
   /** Eight random hexadecimal digits, which tell this recovery from one on the other side of a partition. */
@@ -139,8 +147,11 @@ export function maybeAcknowledged(entry: RefEntry, responders: ReadonlySet<PeerI
   return headsOf({ rivals: undecided }).map(({ record }) => record)
 }
 
-function failsCondition(before: RefRecord | undefined, { ifSequence, ifRoot }: RefWant): boolean {
-  if (ifSequence !== undefined && (before?.sequence ?? 0) !== ifSequence) return true
+function failsCondition(before: RefRecord | undefined, want: RefWant): boolean {
+  const { ifSequence, ifRoot, ignoresMaintenance } = want
+  const holds = (sequence: number): boolean =>
+    ignoresMaintenance === true ? hasSeenLastWrite(before, sequence) : sequence === (before?.sequence ?? 0)
+  if (ifSequence !== undefined && !holds(ifSequence)) return true
   return ifRoot !== undefined && before?.root?.join() !== ifRoot.join()
 }
 
@@ -157,7 +168,7 @@ function bodyOf(
     share: want.share === true || want.recover === true
   })
   const { soleVoter } = facetsOf(metadata)
-  return {
+  const body = {
     network: context.network,
     owner: want.owner,
     name: want.name,
@@ -174,6 +185,7 @@ function bodyOf(
     history: historyOf(before, predecessors),
     metadata
   }
+  return want.isMaintenance === true ? asMaintenance(body, before) : body
 }
 
 /** The ref's earlier roots, newest first: settled rivals, then their ancestors. */

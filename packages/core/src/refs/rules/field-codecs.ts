@@ -109,6 +109,17 @@ export const COMMON_CODECS: Codecs<CommonFields> = {
     (timeMs, putMs) => ({ timeMs: Number(timeMs), putMs: Number(putMs) }),
     ({ timeMs, putMs }) => `${timeMs} ${putMs}`
   ),
+  lastWrite: matching(
+    'last-write',
+    /^(\d+) (\d+) (\d+) (\S+)/,
+    (written, since, sequence, predecessor) => ({
+      written: Number(written),
+      since: Number(since),
+      sequence: Number(sequence),
+      predecessor
+    }),
+    ({ written, since, sequence, predecessor }) => `${written} ${since} ${sequence} ${predecessor}`
+  ),
   createdMs: decimal('created'),
   backupReport: matching(
     'backup',

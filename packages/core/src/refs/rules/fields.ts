@@ -91,6 +91,16 @@ export interface HorizonWindow {
   readonly isUsed: boolean
 }
 
+export interface LastWrite {
+  /** The sequence of the last write. 0 if there has been none. */
+  readonly written: number
+  /** The records from this sequence on have the value of that write too. */
+  readonly since: number
+  /** The sequence of the record that the field describes, and the start of its first predecessor's hash. */
+  readonly sequence: number
+  readonly predecessor: string
+}
+
 /** The fields that a record of any type can have. */
 export interface CommonFields {
   // Content
@@ -101,6 +111,8 @@ export interface CommonFields {
   digests: readonly string[]
   /** When the content was last replaced. Void unless `putMs` is the time of `put`, or 0 without one. */
   replaced: { readonly timeMs: number; readonly putMs: number }
+  /** No user has requested this record (`last-write.ts`). */
+  lastWrite: LastWrite
   /** When a pin or a bucket was created. */
   createdMs: number
   /** The last run of a backup, which set the name to `root`. */
