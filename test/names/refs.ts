@@ -42,7 +42,7 @@ refs(
     })
     assert.is((await cairn([...at(one), 'ref', 'diff', 'photos'])).stdout, 'changed  a.txt\n')
     const log = await cairn([...at(one), 'ref', 'log', 'photos'])
-    assert.match(log.stdout, /2 +bafy\w+ +now\n +1 +bafy\w+ +kept/)
+    assert.match(log.stdout, /2 +bafy\w+ +[-\d :]+ UTC +now\n +1 +bafy\w+ +[-\d :]+ UTC +kept/)
     const stale = await cairn([...at(one), '--json', 'ref', 'set', 'photos', first.cid, '--if-seq', '1'])
     assert.is(stale.exit, 1)
     assert.match(stale.stdout + stale.stderr, /REF_STALE/)

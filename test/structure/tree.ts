@@ -88,7 +88,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'in-process'
   ],
   gateway: ['migrations', 'http', 's3', 'import', 'web', 'routes'],
-  client: ['migrations', 'nodes', 'download', 'encryption', 'names', 'upload', 'summary'],
+  client: ['migrations', 'nodes', 'download', 'encryption', 'names', 'upload', 'history', 'summary'],
   page: [
     'text',
     'state',

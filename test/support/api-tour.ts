@@ -108,6 +108,12 @@ async function names(client: Client): Promise<void> {
     same(sequence, 2)
     break
   }
+  same((await client.refs.history('story')).length, 2)
+  same(await client.refs.diff('story'), [{ path: '', what: 'changed' }])
+  await client.refs.set('draft', first.cid)
+  await client.refs.set('draft', second.cid)
+  same((await client.refs.rollback('draft')).type, 'state')
+  same(await client.has(first.cid), true)
 
   await client.mirrors.waitFor(await client.mirrors.add('story'))
   same((await client.mirrors.get('story')).name, 'story')

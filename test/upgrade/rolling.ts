@@ -117,6 +117,9 @@ async function changeThroughEach(nodes: readonly Node[], key: S3Key, step: numbe
     for (const name of [NAME, `name-${step}-${i}`]) {
       const { cid } = await clientOf([node]).put(object.Bucket, { ref: { name } })
       assert.is(`${(await clientOf([next]).refs.get(name, { latest: true })).root}`, `${cid}`, name)
+      // Nodes of both releases have voted. Only an upgraded signer records the time.
+      const [current] = await clientOf([next]).refs.history(name)
+      assert.is(current?.timeMs !== undefined, i <= step, `the time of ${name}`)
     }
   }
 }

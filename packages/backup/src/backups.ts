@@ -1,5 +1,6 @@
 /** The tasks of backups: the calls of programs, the subcommands of `cairn backup`, and the web UI's. */
 
+import type { Change } from '@cairn/client'
 import { type BackupHost, type Context, contextOf, type OptionalCall } from './api/context.ts'
 import type { CallOptions } from './api/events.ts'
 import type { RestoreOptions } from './api/options.ts'
@@ -30,7 +31,6 @@ import { removedLockedStates, restoreRemovedStates, type StateHooks } from './st
 import { checkedEstimate, exclusionsOf, type PlannedRun } from './states/next-run.ts'
 import { remainsOfBackup } from './states/partial.ts'
 import { allBackups } from './states/states.ts'
-import type { Change } from './states/tree-diff.ts'
 
 export type BackupTasks = ReturnType<typeof createBackups>
 

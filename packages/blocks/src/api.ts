@@ -148,6 +148,8 @@ export interface DagStatus extends Safety {
   holders: (Holding & { state: Member['state'] })[]
   /** Set if only sleeping nodes have some of its folders, so that the blocks below those are not counted. */
   isPartial?: true
+  /** Set if blocks have no replica although every node of the network has answered. */
+  isLossCertain?: true
 }
 
 /** The estimated and the actual duration of a repair. */

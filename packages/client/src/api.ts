@@ -4,6 +4,7 @@ import type { Damage, Entry, ImportProgress, TreeEntry, WalkEntry } from '@cairn
 import type { CID } from 'multiformats/cid'
 import type { Found, WithDigests } from './download/digest-lookup.ts'
 import type { GetOptions, Got } from './download/get.ts'
+import type { RefHistory } from './history/types.ts'
 import type { RefKey } from './names/keys.ts'
 import type { StateLocks } from './names/locks.ts'
 import type { Mirrors } from './names/mirrors.ts'
@@ -156,6 +157,16 @@ export interface Client {
   ls(cid: CID | string, options?: Signalled): List<Entry>
   /** The type, size, digests and replication status of a CID or `CID/path`. */
   stat(cid: CID | string, options?: Signalled): Promise<ContentStat>
+  /**
+   * Whether the network stores a CID with all the blocks below it, without downloading them. Content that
+   * nothing retains counts until it is collected.
+   * @example
+   * await client.has((await client.put('here')).cid) // true
+   * await client.has('bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyka') // false
+   *
+   * @throws UNREACHABLE if a missing block may be on a node that has not answered
+   */
+  has(cid: CID | string, options?: Signalled): Promise<boolean>
   /** The state of the node and its network. */
   status(): Promise<NodeStatus>
   /** The copies of everything below a CID or name. */
@@ -186,8 +197,11 @@ export interface Client {
    * await client.refs.set('story', second.cid, { ifMatch: first.cid })
    * await (await client.get('story')).text() // 'second'
    * await (await client.get('story@1')).text() // 'first'
+   * (await client.refs.history('story')).map(({ type }) => type) // ['current', 'earlier']
+   * await client.refs.rollback('story')
+   * await (await client.get('story')).text() // 'first'
    */
-  readonly refs: Refs
+  readonly refs: Refs & RefHistory
   /**
    * Opens a name as a key-value bucket that supports concurrent writers.
    * @example

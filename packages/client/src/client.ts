@@ -15,6 +15,7 @@ import { storedSpelling } from './download/unicode-paths.ts'
 import { createDecryptingReader, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
 import { lazyBlocksByUrl } from './lazy-by-url.ts'
+import { lazyHistory } from './lazy-history.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
 import { inPlainText } from './lazy-plain-status.ts'
 import { lazyTrash } from './lazy-trash.ts'
@@ -167,6 +168,8 @@ export function clientOver(
   })
 
   const contents: Contents = { nodes, fetchBlock: reader.fetchBlock, locate, recordsOf }
+  const userRefs = retainingRefs({ ...deps, refs })
+  const trash = lazyTrash({ ...deps, refs: readable, keyId: key?.id })
 
   function status(): Promise<NodeStatus>
   function status(cid: CID | string, options?: Signalled): Promise<DagStatus>
@@ -180,6 +183,7 @@ export function clientOver(
     putDir: (entries, options = {}) => asPut(() => putTree(deps, entries, expandNaming(options))),
     getBlock: async (cid, { signal, decrypt } = {}) =>
       (decrypt === true ? reader.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
+    has: async (cid, options) => isWhollyStored(await status(parseCid(cid), options)),
     status,
     async waitFor(cid, { replicas, signal }) {
       for (;;) {
@@ -189,9 +193,9 @@ export function clientOver(
         await wait(POLL_MS, signal)
       }
     },
-    refs: retainingRefs({ ...deps, refs }),
+    refs: { ...userRefs, ...lazyHistory({ refs: userRefs, pins, trash, fetchBlock, contents }) },
     bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
-    trash: lazyTrash({ ...deps, refs: readable, keyId: key?.id }),
+    trash,
     mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
     async kept(name, options = {}) {
       const { retainedContentOf } = await import('./lazy-calls.ts')
@@ -322,6 +326,14 @@ function rootOf(target: CID | string): CID {
 function pathOf(target: CID | string): string[] {
   const [, ...path] = `${target}`.replace(SCHEME, '').split('/')
   return path.filter((name) => name !== '')
+}
+
+function isWhollyStored({ root, verdict, reason, isPartial, isLossCertain }: DagStatus): boolean {
+  if (isLossCertain) return false
+  if (verdict !== 'lost' && !isPartial) return true
+  throw new CairnError('UNREACHABLE', `cannot tell whether ${root} is stored: ${reason}`, {
+    hint: 'retry when all nodes are online; remove one that is lost for good with cairn forget NODE'
+  })
 }
 
 function hasCopies({ byCopies, blocks, wanted }: DagStatus, replicas: number): boolean {

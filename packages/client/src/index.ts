@@ -58,6 +58,8 @@ export type { Found, WithDigests } from './download/digest-lookup.ts'
 export type { GetOptions, Got, Range } from './download/get.ts'
 export { type Link, parseLink } from './encryption/link.ts'
 export { phraseOf, secretOf } from './encryption/phrase.ts'
+export type { Change } from './history/tree-diff.ts'
+export type { HistoryEntry, RefHistory, Rollback, RollbackOptions } from './history/types.ts'
 export {
   exportKey,
   importKey,

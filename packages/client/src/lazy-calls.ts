@@ -2,6 +2,10 @@
 
 export { blocksByUrl } from './download/by-url.ts'
 export { digestsByCid, findByDigest, withDigests } from './download/digest-lookup.ts'
+export { historyEntries } from './history/entries.ts'
+export { statesToCompare } from './history/last-edit.ts'
+export { rollBack } from './history/rollback.ts'
+export { diffTrees } from './history/tree-diff.ts'
 export { createStateLocks } from './names/locks.ts'
 export { createMirrors } from './names/mirrors.ts'
 export { withPlainNames } from './names/plain-status.ts'

@@ -166,6 +166,7 @@ const CALLS: Calls<Client> = {
   walk: [1, SIGNAL],
   ls: [1, SIGNAL],
   stat: [1, SIGNAL],
+  has: [1, SIGNAL],
   status: [1, SIGNAL],
   waitFor: [1, { ...SIGNAL, replicas: true }],
   events: [0, { ...SIGNAL, types: true }],
@@ -174,7 +175,10 @@ const CALLS: Calls<Client> = {
     set: [2, REF_SET],
     rm: [1, REF_SET],
     list: [0, { ...REF, all: true, trusted: true, pins: true, name: true, metadataKey: true }],
-    watch: [1, REF]
+    watch: [1, REF],
+    history: [1, SIGNAL],
+    diff: [2, SIGNAL],
+    rollback: [1, { ...WITH_PROGRESS, sequence: true }]
   },
   trash: {
     delete: [2, { ...SIGNAL, onProgress: true, lifetimeMs: true, permanent: true }],

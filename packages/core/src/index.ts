@@ -417,6 +417,7 @@ export { mergePuts, putsOf } from './refs/rules/pin-puts.ts'
 export { LINEAGE_PREFIX, promotedBody } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export {
+  bodyOfRecord,
   compareRefs,
   decodeRefBody,
   ELECTORATE_MIN,
@@ -456,6 +457,7 @@ export {
   needsSecondUpdate
 } from './refs/rules/replica-change.ts'
 export { claimSequence, keptRoots, toClaim, toEnd } from './refs/rules/retention.ts'
+export { timedStates, withRootTimes } from './refs/rules/root-times.ts'
 export { setBackOf } from './refs/rules/set-back.ts'
 export { isRemovedByFork, isUnseenPut, restating } from './refs/rules/stale-pins.ts'
 export {

@@ -5,12 +5,11 @@
 
 import { parseCid, stat } from '@cairn/blocks'
 import type { Client, Damage } from '@cairn/client'
-import { rootsKept } from '@cairn/client/internal'
+import { digestsFor, rootsKept } from '@cairn/client/internal'
 import { CairnError, isUnreadable, setBackOf, withFields, withoutFields } from '@cairn/core'
 import { blocksOf, find } from '../states/dag.ts'
 import { backupRef } from '../states/record.ts'
 import { statesOf } from '../states/states.ts'
-import { digestsFor } from './digest-order.ts'
 
 export interface FallbackJob {
   readonly client: Client

@@ -2,6 +2,7 @@
 import { dirname } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import type { Ref } from '@cairn/client'
+import { diffTrees } from '@cairn/client/internal'
 import { backupReportOf, CairnError, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { METADATA_FILE } from '../files/posix-metadata.ts'
@@ -11,7 +12,6 @@ import { type Purge, purgeOf } from '../states/purge.ts'
 import { backupRef } from '../states/record.ts'
 import { type Backup, PARTIAL, sideNamesOf } from '../states/side-names.ts'
 import { type BackupState, backupToRemove, isDecrypted } from '../states/states.ts'
-import { diffTrees } from '../states/tree-diff.ts'
 
 type Root = BackupState['root']
 

@@ -3,12 +3,12 @@
  * changes.
  */
 import { resolvePath, stat } from '@cairn/blocks'
+import { diffTrees } from '@cairn/client/internal'
 import { CairnError, isUnreadable, safe } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { bytesOf, parsePattern } from '../files/glob.ts'
 import { blocksOf } from '../states/dag.ts'
 import { allBackups, type BackupState } from '../states/states.ts'
-import { diffTrees } from '../states/tree-diff.ts'
 
 /** One version of a file. Its path begins with the newest state that has it. */
 export interface FoundFile {

@@ -1,12 +1,13 @@
 /** The summary of a backup run: its files, compared with the previous state, and the bytes that it added. */
 
 import type { GetBlock } from '@cairn/blocks'
+import type { Change } from '@cairn/client'
+import { diffTrees } from '@cairn/client/internal'
 import { CairnError, counted, grouped, safe, sized } from '@cairn/core'
 import type { Reporter } from '../api/context.ts'
 import type { BackupSummary } from '../api/results.ts'
 import { METADATA_FILE } from '../files/posix-metadata.ts'
 import type { Found } from '../states/dag.ts'
-import { type Change, diffTrees } from '../states/tree-diff.ts'
 
 export type ChangeCounts = Record<Change['what'], number>
 

@@ -1,17 +1,16 @@
 /** `cairn ref log|diff|rollback`: the history of a name. */
 
-import { createContent, createRecovery } from '@cairn/backup'
-import { parseStateTitle } from '@cairn/blocks'
-import type { Pin } from '@cairn/client'
-import { rootsKept, splitOwner } from '@cairn/client/internal'
-import { isReplacedVersion, parseForkLabel } from '@cairn/core'
+import { createContent } from '@cairn/backup'
+import type { HistoryEntry } from '@cairn/client'
+import { splitOwner } from '@cairn/client/internal'
+import { isReplacedVersion } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
-import { operand, safe } from '../output/format.ts'
+import { momentText, operand, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
 import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
-import { restoreFromTrash } from './trash.ts'
+import { printRestored, showRestoring } from './trash.ts'
 
 export function addRefHistory(ref: Command, program: Program): void {
   ref.command('log').argument('<NAME>').summary('show the history of a name').action(act(program, log))
@@ -32,39 +31,29 @@ export function addRefHistory(ref: Command, program: Program): void {
 }
 
 async function log({ out, signal, ...session }: Session, typed: string): Promise<void> {
-  const { name, ...whose } = splitOwner(typed)
-  const client = await session.client()
-  const found = await client.refs.get(name, { ...whose, signal })
-  const retained = new Set(rootsKept(found).map(String))
-  const retainedVersions = new Map<string, string>()
-  const forkPins: Pin[] = []
-  for await (const pin of client.pins.list({ ...whose, signal }))
-    if (parseForkLabel(pin.name)?.name === found.name) forkPins.push(pin)
-    else if (parseStateTitle(pin.name)?.name === found.name)
-      retainedVersions.set(`${pin.root}`, `kept as ${safe(pin.name ?? '')}`)
-    else if (isReplacedVersion(pin, found.name))
-      retainedVersions.set(`${pin.root}`, `kept until ${untilText(pin)}`)
-  const rowOf = (one: { sequence?: number; root: unknown }, what: string) => ({
-    name,
-    sequence: one.sequence,
-    root: one.root === undefined ? undefined : String(one.root),
-    what
+  const { name } = splitOwner(typed)
+  const entries = await (await session.client()).refs.history(typed, { signal })
+  const rows = entries.map((entry) => {
+    const { sequence, root, timeMs } = entry
+    return { name, sequence, root: root?.toString(), timeMs, what: stateText(name, entry) }
   })
-  const entries = [
-    ...found.rivals.map((one) => rowOf(one, 'proposed, no quorum')),
-    rowOf(found, 'now'),
-    ...found.forks.map((one) => rowOf(one, 'fork, also acknowledged')),
-    ...forkPins.map((pin) => rowOf(pin, `fork, kept as ${safe(pin.name ?? '')}`)),
-    ...found.history.map((past) =>
-      rowOf(
-        past,
-        retainedVersions.get(`${past.root}`) ?? (retained.has(`${past.root}`) ? 'kept' : 'not kept')
-      )
-    )
-  ]
-  await out.list(entries, ['>SEQ', 'CID', ''], ({ sequence = '-', root = '(removed)', what }) => {
-    return [String(sequence), root, what]
+  await out.list(rows, ['>SEQ', 'CID', '', ''], ({ sequence = '-', root = '(removed)', timeMs, what }) => {
+    return [String(sequence), root, timeMs === undefined ? '' : momentText(timeMs), what]
   })
+}
+
+function stateText(name: string, { type, sequence, isRetained, pin }: HistoryEntry): string {
+  switch (type) {
+    case 'proposal':
+      return 'proposed, no quorum'
+    case 'current':
+      return 'now'
+    case 'fork':
+      return sequence === undefined ? `fork, kept as ${safe(pin?.name ?? '')}` : 'fork, also acknowledged'
+    case 'earlier':
+      if (pin === undefined) return isRetained ? 'kept' : 'not kept'
+      return isReplacedVersion(pin, name) ? `kept until ${untilText(pin)}` : `kept as ${safe(pin.name ?? '')}`
+  }
 }
 
 async function diff(session: Session, first: string, second: string | undefined): Promise<void> {
@@ -72,11 +61,13 @@ async function diff(session: Session, first: string, second: string | undefined)
 }
 
 async function rollback(session: Session, name: string, sequence: number | undefined): Promise<void> {
-  const { out } = session
-  const outcome = await createRecovery(session).rollBack(name, sequence)
-  if (outcome.type === 'in-trash')
-    return await restoreFromTrash(session, await session.client(), outcome.entry)
-  const { ref: set, restoredSequence, lacksDigests } = outcome
+  const { out, signal } = session
+  const onProgress = (files: number, total: number) => showRestoring(out, files, total)
+  const outcome = await (await session.client()).refs.rollback(name, { sequence, onProgress, signal })
+  if (outcome.type === 'trash') return printRestored(out, outcome.entry, outcome.result)
+  const { ref: set, restoredSequence, lacksDigests, trashEntries } = outcome
+  if (trashEntries > 0)
+    out.warn(`earlier deletions are not undone by this; list them: cairn trash ls ${operand(name)}`)
   out.result(set, () => refLine(set))
   out.info(`restored state ${restoredSequence}; ${acknowledgedBy(set.receipts)}`)
   if (lacksDigests)

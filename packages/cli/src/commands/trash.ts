@@ -1,9 +1,10 @@
 /** `cairn trash`: list, restore and purge deleted files. */
 import { HIDDEN_PREFIX } from '@cairn/blocks'
-import type { Client, TrashEntry } from '@cairn/client'
+import type { Client, Restored, TrashEntry } from '@cairn/client'
 import { CairnError, toRefName } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, momentText, operand, plural, safe, size } from '../output/format.ts'
+import type { Output } from '../output/output.ts'
 import { retainedNotice } from '../output/refs.ts'
 import { confirm } from '../session/confirm.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -111,16 +112,23 @@ async function restore(session: Session, selector: string, command: Command): Pr
 }
 
 /** @throws CairnError PRECONDITION_FAILED, after restoring the rest, if a file had to be skipped */
-export async function restoreFromTrash(
+async function restoreFromTrash(
   { out, signal }: Pick<Session, 'out' | 'signal'>,
   client: Client,
   entry: TrashEntry,
   into = ''
 ): Promise<void> {
+  const onProgress = (files: number) => showRestoring(out, files, entry.objects)
+  printRestored(out, entry, await client.trash.restore(entry, { into, onProgress, signal }))
+}
+
+export function showRestoring(out: Output, files: number, total: number): void {
+  out.live.show(() => `restoring: ${count(files)} of ${plural(total, 'file')}`)
+}
+
+/** @throws CairnError PRECONDITION_FAILED if a part was not restored */
+export function printRestored(out: Output, entry: TrashEntry, result: Restored): void {
   const { id, name, action } = entry
-  const onProgress = (files: number) =>
-    out.live.show(() => `restoring: ${count(files)} of ${plural(entry.objects, 'file')}`)
-  const result = await client.trash.restore(entry, { into, onProgress, signal })
   const { restored, present, skipped, skippedKeys } = result
   out.result({ id, name, ...result }, () =>
     action === 'remove'

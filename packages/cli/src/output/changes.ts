@@ -1,5 +1,5 @@
 /** Output of the differences between two trees. */
-import type { Change } from '@cairn/backup'
+import type { Change } from '@cairn/client'
 import { plural, safe } from './format.ts'
 import type { Output } from './output.ts'
 

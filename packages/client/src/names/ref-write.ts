@@ -27,7 +27,8 @@ import {
   refSigned,
   sealRef,
   toHex,
-  type UpdateOutcome
+  type UpdateOutcome,
+  withRootTimes
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { toNodeInfo, toPeers } from '../nodes/json.ts'
@@ -135,7 +136,8 @@ async function runStep(
       const draft = await verifyReply(node, () => toDraft(json, ref))
       if (draft.type === 'draft') {
         await checkDraft(write, node, draft, step.want)
-        draft.body = await bodyToSign(write, draft, step.want)
+        const body = await bodyToSign(write, draft, step.want)
+        draft.body = withRootTimes(draft.chain.at(-1)?.record, body, Date.now())
       }
       if (draft.type === 'finish') await checkPending(context, node, draft.record)
       return onRefWriter(writer, { type: 'drafted', draft })

@@ -43,6 +43,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['add --key NAME', 'use createClient({ url, key })'],
   ['cairn ref ls --all', 'client.refs.list({ all: true })'],
   ['cairn ref ls', 'client.refs.list()'],
+  [`cairn ref log ${ARG}`, "client.refs.history('$1')"],
   [`cairn ref get ${ARG}`, "client.refs.get('$1')"],
   [`cairn ref recover ${ARG}`, "client.refs.set('$1', 'same', { recover: true })"],
   ['cairn recover --yes --discard-lost-ranges', 'client.admin.salvage(REF, { discardRanges: true })'],

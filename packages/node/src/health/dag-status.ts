@@ -9,6 +9,7 @@ import { type ClaimedCopiesDeps, claimedCopies, isOwnBlock } from '../blocks/cla
 import { knownClaims } from '../blocks/known-claims.ts'
 import { forEachSizedBlock, type SizedBlocksDeps } from '../blocks/sized-blocks.ts'
 import type { FoundBlock } from '../blocks/tree-walk.ts'
+import { offlineNodes } from '../shell/node-list.ts'
 import { INQUIRY_KEYS, inquire, type QueryDeps, survey } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
 import { absentNodes } from './absent-nodes.ts'
@@ -145,6 +146,7 @@ async function dagStatus(
   const repair = repairing.blocks === 0 || isWhatIf ? undefined : await networkRepair(shell, silent)
   const etaMs = repairing.blocks === 0 ? 0 : repair?.etaMs
   const absent = absentNodes(shell)
+  const isLossCertain = verdict === 'lost' && silent.length === 0 && offlineNodes(shell).length === 0
   return {
     root,
     verdict,
@@ -156,6 +158,7 @@ async function dagStatus(
     repairing,
     ...(hasSleepers(shell) && { unavailable }),
     ...(hasSleepingFolder && { isPartial: true }),
+    ...(isLossCertain && { isLossCertain }),
     ...(absent.length > 0 && { absent }),
     etaSeconds: etaMs === undefined ? undefined : Math.ceil(etaMs / 1_000),
     holders: [...byHolder].map(([peer, blocks]) => {

@@ -33,7 +33,8 @@ export function inProcessClient(
         scrub: node.scrub,
         scrubNetwork: node.scrubNetwork,
         fsck: node.fsck,
-        importBucket: () => json({ path: '/v1/buckets/NAME/import' }) as Promise<never>, // only a server has it
+        // Only a server has this route.
+        importBucket: () => json({ path: '/v1/buckets/NAME/import' }) as Promise<never>,
         leave: node.leave,
         stop: node.stop
       }

@@ -29,7 +29,8 @@ import {
   refFailure,
   refId,
   signRef,
-  withoutLastWrite
+  withoutLastWrite,
+  withRootTimes
 } from '@cairn/core'
 import type { RefOutcome, RefRequest, RefUpdate } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
@@ -184,8 +185,7 @@ async function runWriter(
       await updateOptions.pause?.renew()
       const draft = await draftOf(state, next.want, updateOptions)
       // Not in `draftOf`: a client with its own key refuses a draft with metadata that it has not requested.
-      if (draft.type === 'draft' && updateOptions.bucket !== true)
-        draft.body = withReplacementTime(draft.chain.at(-1)?.record, draft.body, Date.now())
+      if (draft.type === 'draft') draft.body = withTimes(draft, updateOptions)
       next = onRefWriter(writer, { type: 'drafted', draft })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
@@ -196,6 +196,11 @@ async function runWriter(
     }
   }
   return next.result
+}
+
+function withTimes({ body, chain }: Draft & { type: 'draft' }, { bucket }: RefUpdateOptions): RefBody {
+  const [before, nowMs] = [chain.at(-1)?.record, Date.now()]
+  return withRootTimes(before, bucket === true ? body : withReplacementTime(before, body, nowMs), nowMs)
 }
 
 /** @param updateOptions `isForClient`: a client verifies and signs the draft, and re-creates a name itself */

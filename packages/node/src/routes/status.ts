@@ -131,7 +131,8 @@ const dagStatus = shapeOf<DagStatus>()(
     root: cid,
     lost: z.array(cid),
     holders: z.array(z.object({ ...holder, state: memberState })),
-    isPartial: z.literal(true).optional().describe('blocks below folders on sleeping nodes are not counted')
+    isPartial: z.literal(true).optional().describe('blocks below folders on sleeping nodes are not counted'),
+    isLossCertain: z.literal(true).optional().describe('blocks are lost, and every node has answered')
   }),
   'DagStatus'
 )

@@ -4,8 +4,8 @@
  * fields. Times are in ms since 1970. A file in brackets has the rules of its field.
  *
  * Other keys are the user's, or belong to one feature that has its own codec: a trash entry
- * (`blocks/src/trash/entry.ts`), a backup's settings (`backup.*`), a ref's origin (`promoted.*`), and a fence
- * (`node/src/claims/fences.ts`).
+ * (`blocks/src/trash/entry.ts`), a backup's settings (`backup.*`), a ref's origin (`promoted.*`), the times
+ * of its history (`root-times.ts`), and a fence (`node/src/claims/fences.ts`).
  */
 import type { PeerId } from '../../base/block.ts'
 

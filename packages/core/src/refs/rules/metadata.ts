@@ -14,8 +14,15 @@ export function metadataEntries(metadata: MetadataByKey): RefMetadata {
   return Object.entries(metadata).map(([key, value]) => ({ key, value }))
 }
 
+/** Only the signer of a record writes this entry (`root-times.ts`). */
+export const ROOT_TIMES_KEY = 'root.times'
+
+export function withoutRootTimes(metadata: RefMetadata): RefMetadata {
+  return metadata.filter(({ key }) => key !== ROOT_TIMES_KEY)
+}
+
 export function metadataByKey(metadata: RefMetadata): Record<string, string> {
-  return Object.fromEntries(metadata.map(({ key, value }) => [key, value]))
+  return Object.fromEntries(withoutRootTimes(metadata).map(({ key, value }) => [key, value]))
 }
 
 /** For the filter of a listing. */

@@ -168,6 +168,11 @@ export function decodeRefBody(from: Uint8Array): RefBody {
   return value
 }
 
+/** The body of a signed record. Its signature is not verified. @throws CairnError BAD_MESSAGE */
+export function bodyOfRecord(from: Uint8Array): RefBody {
+  return decodeRefBody(from.subarray(0, -SIGNATURE_BYTES))
+}
+
 /** The id of the ref that a record names. Its signature is not verified. @throws CairnError BAD_MESSAGE */
 export function claimedRefId(from: Uint8Array, sha256: Crypto['sha256']): string {
   return refId(decode(signedRecord, from).body, sha256)

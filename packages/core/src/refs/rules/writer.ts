@@ -8,6 +8,7 @@ import { pick, type Random } from '../../base/random.ts'
 import type { Draft, RefWant } from './draft.ts'
 import type { KnownRef } from './entry.ts'
 import { isFinal } from './finality.ts'
+import { withoutRootTimes } from './metadata.ts'
 import type { RefReceipt } from './receipt.ts'
 import type { RefBody, RefRecord } from './record.ts'
 import type { UpdateOutcome } from './update.ts'
@@ -161,7 +162,8 @@ function satisfiesRequest(record: RefRecord, want: RefWant): boolean {
   const { root, replicas, lifetimeMs, keep, metadata, ifSequence, recover } = want
   if (recover === true || root === 'same' || root?.join() !== record.root?.join()) return false
   if (ifSequence !== undefined && record.sequence !== ifSequence + 1) return false
-  if (metadata !== undefined && JSON.stringify(metadata) !== JSON.stringify(record.metadata)) return false
+  const proposed = withoutRootTimes(record.metadata)
+  if (metadata !== undefined && JSON.stringify(metadata) !== JSON.stringify(proposed)) return false
   return (
     (keep ?? record.keep) === record.keep &&
     (replicas ?? record.replicas) === record.replicas &&

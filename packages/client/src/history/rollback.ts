@@ -1,38 +1,36 @@
 /** The rollback of a name to a state in its history. */
-import { parseCid } from '@cairn/blocks'
-import type { Client, RefState, TrashEntry } from '@cairn/client'
+import { parseCid, type TrashEntry } from '@cairn/blocks'
 import { CairnError, facetsOf, isUnreadable, lastEdit, operand, withoutFields } from '@cairn/core'
-import type { Context } from '../api/context.ts'
-import { stateBeforeEdit } from '../inspect/diff.ts'
+import type { FetchBlock } from '../download/fetch-blocks.ts'
+import type { RefState, Refs } from '../names/ref-types.ts'
+import type { Signalled } from '../nodes/types.ts'
+import type { Trash } from '../upload/trash.ts'
 import { digestsFor } from './digest-order.ts'
+import { stateBeforeEdit } from './last-edit.ts'
+import type { Rollback, RollbackOptions } from './types.ts'
 
-export type Rollback =
-  /** Nothing was changed. Restoring this entry undoes the last edit. */
-  | { type: 'in-trash'; entry: TrashEntry }
-  | {
-      type: 'done'
-      ref: Awaited<ReturnType<Client['refs']['set']>>
-      restoredSequence: number
-      lacksDigests: boolean
-    }
+export interface RollbackDependencies {
+  refs: Pick<Refs, 'get' | 'set'>
+  trash: Pick<Trash, 'list' | 'restore'>
+  /** Returns blocks as they are stored. */
+  fetchBlock: FetchBlock
+}
 
-/** @param sequence by default, that of the state before the last edit. @throws CairnError NOT_FOUND */
+/** @throws CairnError NOT_FOUND */
 export async function rollBack(
-  context: Context,
+  { refs, trash, fetchBlock }: RollbackDependencies,
   name: string,
-  sequence: number | undefined
+  { sequence, onProgress, signal }: RollbackOptions
 ): Promise<Rollback> {
-  const { signal, reporter } = context
-  const client = await context.client()
-  const { refs } = client
   const now = await refs.get(name, { signal })
   // The trash has the files of a deletion even when the state before it has been collected.
   const hasEdits = facetsOf(now.metadata).bucket?.dedup !== undefined
-  const entries = sequence === undefined && hasEdits ? await trashOf(client, now, signal) : []
+  const entries = sequence === undefined && hasEdits ? await trashOf(trash, now, { signal }) : []
   const entry = entries.find(({ id }) => id === lastEdit(now).step)
-  if (entry !== undefined) return { type: 'in-trash', entry }
-  if (entries.length > 0)
-    reporter.warn(`earlier deletions are not undone by this; list them: cairn trash ls ${operand(name)}`)
+  if (entry !== undefined) {
+    const onFiles = (files: number): void => onProgress?.(files, entry.objects)
+    return { type: 'trash', entry, result: await trash.restore(entry, { onProgress: onFiles, signal }) }
+  }
   const to =
     sequence === undefined ? stateBeforeEdit(now) : now.history.find((past) => past.sequence === sequence)
   if (to?.root === undefined) {
@@ -40,7 +38,10 @@ export async function rollBack(
       'NOT_FOUND',
       `${name} has no earlier state${sequence ? ` at sequence ${sequence}` : ''}`,
       {
-        hint: `cairn ref log ${operand(name)}`
+        hint:
+          entries.length > 0
+            ? 'cairn trash ls lists deletions that can be undone'
+            : `cairn ref log ${operand(name)}`
       }
     )
   }
@@ -48,14 +49,14 @@ export async function rollBack(
   const { replicas, lifetimeMs, keep } = now
   const hide = now.hiddenAs !== undefined
   const settings = (now.root === undefined || now.expired) && { replicas, lifetimeMs, keep, hide }
-  const { lacksDigests, ...metadata } = await rollbackMetadata({ client, signal }, now, to.root)
+  const { lacksDigests, ...metadata } = await rollbackMetadata({ fetchBlock, signal }, now, to.root)
   const ref = await refs.set(name, to.root, { ...settings, ...metadata, ifSequence: now.sequence, signal })
-  return { type: 'done', ref, restoredSequence: to.sequence, lacksDigests }
+  return { type: 'state', ref, restoredSequence: to.sequence, lacksDigests, trashEntries: entries.length }
 }
 
-async function trashOf(client: Client, ref: RefState, signal: AbortSignal): Promise<TrashEntry[]> {
+async function trashOf(trash: Pick<Trash, 'list'>, ref: RefState, options: Signalled): Promise<TrashEntry[]> {
   try {
-    return (await client.trash.list({ signal })).filter(({ name }) => name === (ref.hiddenAs ?? ref.name))
+    return (await trash.list(options)).filter(({ name }) => name === (ref.hiddenAs ?? ref.name))
   } catch (error) {
     // A token for one name cannot list the trash.
     if (CairnError.is(error, 'FORBIDDEN')) return []
@@ -68,7 +69,7 @@ async function trashOf(client: Client, ref: RefState, signal: AbortSignal): Prom
  * name that made that record its current one would be LOST for good, although all its files can be read.
  */
 async function rollbackMetadata(
-  { client, signal }: { client: Pick<Client, 'getBlock'>; signal: AbortSignal },
+  { fetchBlock, signal }: Signalled & { fetchBlock: FetchBlock },
   now: RefState,
   root: NonNullable<RefState['root']>
 ): Promise<{ metadata?: Record<string, string>; lacksDigests: boolean }> {
@@ -77,7 +78,7 @@ async function rollbackMetadata(
   const update = { ...(!isLive && { metadata: now.metadata }), ...digestsFor(now, root) }
   const [current] = facetsOf(update.metadata).digests ?? []
   try {
-    if (current !== undefined) await client.getBlock(parseCid(current), { signal })
+    if (current !== undefined) await fetchBlock(parseCid(current), { signal })
     return { ...update, lacksDigests: false }
   } catch (error) {
     if (!isUnreadable(error)) throw error

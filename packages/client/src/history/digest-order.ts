@@ -1,7 +1,7 @@
 /** The digest records of a name after it has gone back to an earlier root. */
-import type { RefState } from '@cairn/client'
-import { rootsKept } from '@cairn/client/internal'
 import { facetsOf, withFields } from '@cairn/core'
+import type { RefState } from '../names/ref-types.ts'
+import { rootsKept } from '../names/retained-blocks.ts'
 
 type Metadata = Record<string, string>
 

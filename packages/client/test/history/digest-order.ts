@@ -1,7 +1,7 @@
 import { cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { digestsFor } from '../../src/recovery/digest-order.ts'
+import { digestsFor } from '../../src/history/digest-order.ts'
 
 const test = suite('digest order')
 

@@ -1,8 +1,6 @@
 /** Difference of two stored trees. Equal subtrees are not read, so the cost follows the change. */
 import { CODECS, type GetBlock, readDirectory, stat, walk } from '@cairn/blocks'
-import type { Found } from './dag.ts'
-
-type Cid = Found['cid']
+import type { CID } from 'multiformats/cid'
 
 /** A file or symlink. Directories differ only through their contents. */
 export interface Change {
@@ -16,23 +14,23 @@ const READS_AT_ONCE = 32
 
 interface Pair {
   path: readonly string[]
-  before?: Cid | undefined
-  after?: Cid
+  before?: CID | undefined
+  after?: CID
 }
 
 interface Side {
-  cid: Cid
+  cid: CID
   isDirectory: boolean
 }
 
 /** Without `before`, all files are added. */
-export function diffTrees(before: Cid | undefined, after: Cid, getBlock: GetBlock): AsyncGenerator<Change> {
+export function diffTrees(before: CID | undefined, after: CID, getBlock: GetBlock): AsyncGenerator<Change> {
   return diffPairs([{ path: [], before, after }], getBlock)
 }
 
 async function* diffPairs(pairs: readonly Pair[], getBlock: GetBlock): AsyncGenerator<Change> {
   const different = pairs.filter(({ before, after }) => before?.equals(after) !== true)
-  const sideOf = async (cid: Cid | undefined): Promise<Side | undefined> =>
+  const sideOf = async (cid: CID | undefined): Promise<Side | undefined> =>
     cid && { cid, isDirectory: cid.code !== CODECS.raw && (await stat(cid, getBlock)).type === 'directory' }
   const read = ({ path, before, after }: Pair) => Promise.all([path, sideOf(before), sideOf(after)])
   for (let at = 0; at < different.length; at += READS_AT_ONCE) {
@@ -63,7 +61,7 @@ async function* filesOf(
 /** The entries of two directories, paired by name and sorted. */
 async function childPairs(
   path: readonly string[],
-  directories: Record<'before' | 'after', Cid>,
+  directories: Record<'before' | 'after', CID>,
   getBlock: GetBlock
 ): Promise<Pair[]> {
   const pairs = new Map<string, Pair>()
