@@ -241,7 +241,7 @@ function makesFirstClaims(
   return isCreation && adoptedUploads(body, shell.claimer.id).uploads.length === 0
 }
 
-/** The draft, without what it has inherited from maintenance, or from a name that was removed or has expired. */
+/** The draft, without what it has inherited from maintenance, or from a removed or expired name. */
 async function bodyToSign(
   { shell }: RefsState,
   want: RefWant,

@@ -30,7 +30,7 @@ export interface RefUpdateOptions {
   lifetimeMs?: number | undefined
   /** Number of earlier roots whose blocks are retained. */
   keep?: number | undefined
-  /** Compare-and-swap: nobody has written the ref since this sequence. 0 for a ref that must not exist yet. */
+  /** Compare-and-swap: no write has followed this sequence. 0 for a ref that must not exist yet. */
   ifSequence?: number | undefined
   /** Supersede conflicting proposals of which none is committed. */
   settle?: boolean | undefined
@@ -50,8 +50,8 @@ export interface RefWant extends RefUpdateOptions {
   /** Compare-and-swap on the root. */
   ifRoot?: Uint8Array | undefined
   /**
-   * Maintenance records do not fail `ifSequence`. That suits users, but not a node that has computed claims or
-   * metadata from the very record that it means to follow.
+   * Maintenance records do not fail `ifSequence`. That suits users, but not a node that has computed claims
+   * or metadata from the very record that it means to follow.
    */
   ignoresMaintenance?: boolean | undefined
   /** No user has requested the update, and it leaves the content and the settings as they are. */

@@ -1,10 +1,10 @@
 /**
- * The last write of a name, for the compare-and-swap of users. Nodes commit records that no user has requested:
- * new voters, a higher horizon, a fence, a flattened bucket. Such a *maintenance* record names the last write
- * before it, so that a condition on that write still holds.
+ * The last write of a name, for the compare-and-swap of users. Nodes commit records that no user has
+ * requested: new voters, a higher horizon, a fence, a flattened bucket. Such a *maintenance* record names the
+ * last write before it, so that a condition on that write still holds.
  *
- * Invariant: a record counts as a write unless it says otherwise. The field names its own record, so it is void
- * in any record that merely copies it, whoever has signed that.
+ * Invariant: a record counts as a write unless it says otherwise. The field names its own record, so it is
+ * void in any record that merely copies it, whoever has signed that.
  */
 import type { LastWrite } from './fields.ts'
 import { facetsOf, recordType } from './meaning.ts'
@@ -13,7 +13,7 @@ import { METADATA_MAX, type RefBody } from './record.ts'
 
 const HASH_CHARS = 16
 /** Metadata keys that stay free, because the next update may copy the field and add its own. */
-const SPARE_KEYS = 2
+const LATER_KEYS = 2
 
 /** Whether a reader of this sequence has seen the last write up to `record`. 0 precedes the first write. */
 export function hasSeenLastWrite(record: RefBody | undefined, sequence: number): boolean {
@@ -28,7 +28,7 @@ export function hasSeenLastWrite(record: RefBody | undefined, sequence: number):
 export function asMaintenance(draft: RefBody, before: RefBody | undefined): RefBody {
   if (recordType(draft) !== 'name') return draft
   const body = withoutLastWrite(draft)
-  if (body.metadata.length + SPARE_KEYS >= METADATA_MAX) return body
+  if (body.metadata.length + LATER_KEYS >= METADATA_MAX) return body
   const { sequence, predecessors } = body
   const { written, since } = lastWriteOf(before)
   // A reader may have seen a rival that this record supersedes, so their sequences satisfy no condition.
