@@ -211,6 +211,7 @@ export {
 export { LINK_HEADERS, type LinkTerms, linkRootBlock, readLinkRoot } from './tree/link-root.ts'
 export { dagNodes } from './tree/nodes.ts'
 export {
+  describeRoot,
   readDirectory,
   resolvePath,
   type Stat,

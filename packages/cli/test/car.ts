@@ -53,6 +53,22 @@ car('documents are imported whole, counted, exported and read', async () => {
     const usage = await cairn('usage', '--json')
     assert.match(usage.stdout, `"blocks":${blocks.length}`)
 
+    const described = JSON.parse((await cairn('stat', `${root}`, '--json')).stdout)
+    assert.equal(
+      [described.type, described.size, described.blocks],
+      ['other', blocks[0]?.bytes.length, blocks.length]
+    )
+    for (const args of [
+      ['cat', `${root}`],
+      ['ls', `${root}`],
+      ['get', `${root}/all`, '-o', out]
+    ]) {
+      const { exit, stderr } = await cairn(...args)
+      assert.is(exit, 7, stderr)
+      assert.match(stderr, /is not a file or directory/)
+      assert.not.match(stderr, /malformed/)
+    }
+
     const directory = `${blocks.at(-1)?.cid}`
     const ls = await cairn('ls', directory)
     assert.is(ls.exit, 0)

@@ -2,7 +2,7 @@
  * Client construction: implements `Client` over the HTTP API of one or more nodes, verifying every block
  * locally. Also runs in browsers; Node-only code is behind conditional imports such as `#post`.
  */
-import { carOf, folderOf, parseCid, parseDigest, readDirectory, stat as statOf } from '@cairn/blocks'
+import { carOf, describeRoot, folderOf, parseCid, parseDigest, readDirectory } from '@cairn/blocks'
 import { CairnError, isPersonal, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
@@ -24,9 +24,10 @@ import type { RefKey } from './names/keys.ts'
 import { splitOwner } from './names/owners.ts'
 import { createPins } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
-import { createRefs, mayStartWithName } from './names/refs.ts'
+import { createRefs } from './names/refs.ts'
 import { replacedCounts, retainingRefs } from './names/replaced-versions.ts'
 import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
+import { mayStartWithName } from './names/target.ts'
 import { createInvite } from './nodes/admission.ts'
 import { toDagStatus, toNodeInfo, toNodeStatus, toPeers } from './nodes/json.ts'
 import { listOf, listOfAll } from './nodes/list.ts'
@@ -116,7 +117,9 @@ export function clientOver(
   const reader = createDecryptingReader(fetchBlock, encryption.secrets)
 
   const readable = createRefs(nodes, key)
-  const refs = withHiddenNames(readable, encryption.secrets)
+  const refs = withHiddenNames(readable, encryption.secrets, (root, signal) =>
+    isEncryptedRoot(reader, root, signal)
+  )
   const decryptName = nameDecryptor(encryption.secrets)
   /** Resolves a text that may start with a name to a CID or `CID/path`. */
   const locate = async (target: CID | string, signal?: AbortSignal): Promise<CID | string> => {
@@ -275,7 +278,7 @@ function readCalls({ nodes, fetchBlock, locate: resolveName, recordsOf }: Conten
       const where = await resolveName(target, signal)
       const root = rootOf(where)
       const cid = await locate(fetchBlock, where, signal)
-      const { type, size } = await statOf(cid, blockOf(signal))
+      const { type, size } = await describeRoot(cid, blockOf(signal))
       // The nodes do not know the CIDs inside an encrypted tree: its status is the whole tree's.
       const status = await statusAt(nodes, isStored(cid) ? cid : root, signal)
       const { digestsByCid } = await import('./lazy-calls.ts')

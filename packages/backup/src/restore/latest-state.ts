@@ -71,7 +71,7 @@ async function unlessOnlyPartial({ signal, ...context }: Context, name: string):
   })
 }
 
-/** As in other commands, an exact match wins, and otherwise the shortest name that is a prefix. */
+/** As in other commands, the longest name that is a prefix wins. */
 async function backupNameIn(
   client: Client,
   what: string,
@@ -80,8 +80,8 @@ async function backupNameIn(
 ): Promise<string | undefined> {
   const prefixes = names
     .filter((name) => `${what}/`.startsWith(`${name}/`))
-    .sort((a, b) => a.length - b.length)
-  const name = prefixes.includes(what) ? what : prefixes[0]
+    .sort((a, b) => b.length - a.length)
+  const [name] = prefixes
   if (name === undefined || name === what) return name
   const resolved = await client.content
     .resolve(what, { signal })

@@ -18,6 +18,7 @@ import type { Client, Pin, Ref } from '@cairn/client'
 import { splitOwner } from '@cairn/client/internal'
 import { BACKUP_SETTINGS, CairnError, isUnreadable, omitUndefined, operand } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { undefinedOn } from '../api/errors.ts'
 import { isInFuture } from '../policy/retention.ts'
 import { lockedStates } from './own-locks.ts'
 import { readBackupRecord } from './record.ts'
@@ -251,8 +252,8 @@ export async function withFileBytes<T extends Sized>(
 
 /**
  * Finds the state with the title `NAME@2026-12-25T120000`, or for another spelling of a time the last one
- * made until then. A removed but locked state is found if no other matches. It reads only pins and locks, so
- * it works while names have no quorum. Undefined for other text.
+ * made until then. A removed but locked state is found if no other matches. It reads only listings, so it
+ * works while names have no quorum. Undefined for other text, and for a name that is spelled like a state.
  * @throws CairnError NOT_FOUND if every state is later than the time
  */
 export async function findState(
@@ -267,8 +268,10 @@ export async function findState(
   const title = text.slice(0, text.length - path.length)
   const matches = (one: BackupState): boolean => (isTitle ? hasTitle(one, title) : one.atMs <= untilMs)
   const state = states.find(matches) ?? (await lockedStates(client, signal)).get(name)?.find(matches)
+  if (state === undefined && (isTitle || states.length === 0)) return undefined
+  const namesakes = await liveNames(client, title, signal).catch(undefinedOn('BAD_NAME'))
+  if (namesakes?.length) return undefined
   if (state !== undefined) return { state, path }
-  if (isTitle || states.length === 0) return undefined
   const time = title.slice(name.length + 1)
   throw new CairnError('NOT_FOUND', `${name} has no state from ${time} or earlier`, {
     hint: `list its states: cairn backup ls ${operand(name)}`

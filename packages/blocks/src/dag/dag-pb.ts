@@ -30,6 +30,13 @@ export function badDag(what: string, cause?: unknown): never {
   })
 }
 
+/** For sound data of another type than the caller needs. */
+export function wrongType(what: string): never {
+  throw new CairnError('BAD_DAG', what, {
+    hint: 'cairn stat CID describes it, and cairn car export CID saves its blocks'
+  })
+}
+
 /** Writes protobuf fields one after the other. */
 export class Fields {
   readonly #parts: Uint8Array[] = []

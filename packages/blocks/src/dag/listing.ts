@@ -5,7 +5,7 @@
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { bytesAt, CODECS, type GetBlock } from './cid.ts'
-import { badDag, type Link } from './dag-pb.ts'
+import { badDag, type Link, wrongType } from './dag-pb.ts'
 import { depthFirst } from './depth-first.ts'
 import { hashName, labelOf, levelsOf, slotIndexOf } from './hamt.ts'
 import { badName, compareNames, type LeaveOut } from './names.ts'
@@ -79,8 +79,10 @@ export function listing(part: ShardPart, node: UnixfsNode, leaveOut: LeaveOut): 
     if (part.range !== undefined) checkRange(node.links, part.range, part.depth)
     return { entries: validEntries(node.links, leaveOut), shards: [] }
   }
-  if (node.type !== 'shard')
-    return badDag(`${part.cid} is a ${TYPE_NAMES[node.type]}, not ${part.depth ? 'a shard' : 'a directory'}`)
+  if (node.type !== 'shard') {
+    const found = `${part.cid} is a ${TYPE_NAMES[node.type]}`
+    return part.depth === 0 ? wrongType(`${found}, not a directory`) : badDag(`${found}, not a shard`)
+  }
   checkShard(part, node)
   if (node.bits === 0) return { entries: [], shards: node.links.map((_, i) => rangePart(part, node, i)) }
   const links: Link[] = []

@@ -5,7 +5,7 @@
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { CODECS, type GetBlock, isInlined } from './cid.ts'
-import { badDag, type Link } from './dag-pb.ts'
+import { badDag, type Link, wrongType } from './dag-pb.ts'
 import { depthFirst } from './depth-first.ts'
 import { checkReadable, cidOfLink, type FileNode, readNode, TYPE_NAMES } from './unixfs.ts'
 
@@ -97,7 +97,10 @@ export function encryptedByS3(what: string): CairnError {
 
 function fileNodeOf(part: FilePart, bytes: Uint8Array): FileNode {
   const node = readNode(part.cid, bytes)
-  if (node.type !== 'file') return badDag(`${part.cid} is a ${TYPE_NAMES[node.type]}, not a file`)
+  if (node.type !== 'file') {
+    const refuse = part.depth === 0 ? wrongType : badDag
+    return refuse(`${part.cid} is a ${TYPE_NAMES[node.type]}, not a file`)
+  }
   if (part.size !== undefined && part.size !== node.size) {
     badDag(`a file declares ${part.size} bytes for a block that has ${node.size}`)
   }

@@ -23,7 +23,8 @@ import {
   Fields,
   type Link,
   type PbNode,
-  readVarint
+  readVarint,
+  wrongType
 } from './dag-pb.ts'
 import { DEFAULT_CID_BYTES, defaultCid } from './default-cid.ts'
 
@@ -136,7 +137,7 @@ function nodeOf(node: PbNode, message: Message): UnixfsNode {
     case TYPES.symlink:
       return { type: 'symlink', target: message.data }
     default:
-      return badDag(`unsupported UnixFS type ${message.type}`)
+      return wrongType(`a dag-pb block of UnixFS type ${message.type} is not a file or directory`)
   }
 }
 
@@ -162,7 +163,7 @@ export function checkReadable(cid: CID): CID {
 
 function checkCodec(cid: CID): void {
   if (cid.code === CODECS.raw || cid.code === CODECS['dag-pb']) return
-  badDag(`${cid} has the codec 0x${cid.code.toString(16)}; files and directories are raw or dag-pb`)
+  wrongType(`${cid} is not a file or directory: it has the codec 0x${cid.code.toString(16)}`)
 }
 
 interface Message {

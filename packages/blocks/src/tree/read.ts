@@ -27,6 +27,21 @@ export async function stat(cid: CID, getBlock: GetBlock): Promise<Stat> {
   return { cid, type: TYPE_NAMES[node.type], size: sizeOf(node), dagSize }
 }
 
+/** Like `stat`, for any block. One that is not valid UnixFS has the type `other`, and its own size. */
+export async function describeRoot(
+  cid: CID,
+  getBlock: GetBlock
+): Promise<{ type: Stat['type'] | 'other'; size: number | undefined }> {
+  if (folderOf(cid) !== undefined) return await stat(cid, getBlock)
+  const bytes = await bytesAt(cid, getBlock)
+  try {
+    return await stat(cid, async () => bytes)
+  } catch (error) {
+    if (!CairnError.is(error, 'BAD_DAG')) throw error
+    return { type: 'other', size: bytes.length }
+  }
+}
+
 function sizeOf(node: UnixfsNode): number | undefined {
   switch (node.type) {
     case 'file':

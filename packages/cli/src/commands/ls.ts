@@ -1,8 +1,7 @@
 /** `cairn ls`: list a directory, or all names and pins. */
 
 import { createContent } from '@cairn/backup'
-import { type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { describeRoot, type Entry, type GetBlock, readDirectory, stat } from '@cairn/blocks'
 import type { Command } from 'commander'
 import { cidText } from '../output/cid-text.ts'
 import { safe, size } from '../output/format.ts'
@@ -75,9 +74,6 @@ async function* linesOf(
 async function lineOf(entry: Entry, getBlock: GetBlock): Promise<Line> {
   const { name, cid, dagSize, type } = entry
   if (type !== undefined) return { name, type, size: dagSize, cid: cidText(cid) }
-  const details = await stat(cid, getBlock).catch((error: unknown) => {
-    if (CairnError.is(error, 'BAD_DAG')) return { type: 'other', size: undefined }
-    throw error
-  })
+  const details = await describeRoot(cid, getBlock)
   return { name, type: details.type, size: details.size, cid: cidText(cid) }
 }

@@ -17,13 +17,12 @@ export async function targetOf(
   what: string,
   signal: AbortSignal
 ): Promise<RefTarget> {
-  // Resolution prefers a shorter name, and would take `a/b` for a path in `a`.
+  // An expired name does not resolve, but can be renewed.
   if (what === name && (await ownerOf(client, name, signal)) !== undefined) return { root: 'same' }
-  const { ref, root, path } = await client.content.resolve(what, { signal })
+  const { ref, root, sequence, path } = await client.content.resolve(what, { signal })
   const typed = name.normalize('NFC')
-  const isCurrentState = `/${what.normalize('NFC')}/`.includes(`/${typed}/`) // as opposed to NAME@SEQ
   const isItself =
-    isCurrentState &&
+    sequence === undefined &&
     ref?.name.normalize('NFC') === typed &&
     ref.owner === (await ownerOf(client, name, signal))
   if (isItself && path.length === 0) return { root: 'same' }

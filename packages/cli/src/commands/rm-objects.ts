@@ -21,21 +21,16 @@ export interface TrashFlags {
   permanent?: boolean
 }
 
-/** @param what the argument as typed @throws CairnError NOT_FOUND, BAD_REQUEST */
+/** @throws CairnError NOT_FOUND, BAD_REQUEST */
 export async function existingPath(
   client: Client,
-  { what, ref, root, path, key: typed }: { what: string } & ResolvedName,
+  { ref, root, sequence, path, key: typed }: ResolvedName,
   signal: AbortSignal
 ): Promise<ExistingPath> {
-  const called = what
-    .split('/')
-    .filter((part) => part !== '' && part !== '.')
-    .slice(0, -path.length)
-    .join('/')
-  if (/@\d+$/.test(called)) {
+  if (sequence !== undefined) {
     throw new CairnError(
       'BAD_REQUEST',
-      `${safe(called)} is an earlier state of ${safe(ref.name)} and is read-only`,
+      `${safe(ref.name)}@${sequence} is an earlier state of ${safe(ref.name)} and is read-only`,
       {
         hint: `to remove it from the current state: cairn rm ${operand(`${ref.name}/${path.join('/')}`)}`
       }

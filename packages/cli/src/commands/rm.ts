@@ -74,13 +74,13 @@ async function remove(session: Session, args: string[], command: Command): Promi
     if (isPart(resolved, flags)) {
       if (!(await isPinned(client, resolved, await allPins(), signal))) {
         await checkBucketOwner(client, resolved.ref, signal)
-        paths.push(await existingPath(client, { what, ...resolved }, signal))
+        paths.push(await existingPath(client, resolved, signal))
         continue
       }
     } else if (flags.title === undefined && !flags.all) await checkOwner(client, resolved, signal)
     const { ref } = resolved
     const target =
-      ref !== undefined && isEntireName(what, resolved, flags)
+      ref !== undefined && isEntireName(resolved, flags)
         ? await nameToRemove(session, client, { what, name: ref.name }, flags)
         : await pinsToRemove(session, client, { what, resolved, pins: await allPins() }, flags)
     removals.push({ what, resolved, ...target })
@@ -115,12 +115,11 @@ async function pinsToRemove(
   { title: requested, all, force }: RmFlags
 ): Promise<RootToRemove> {
   const { signal } = session
-  const { path, ref, pin } = resolved
+  const { path, ref, sequence, pin } = resolved
   const isWhole = path.length === 0
   const root = isWhole
     ? resolved.root
     : await client.content.locate([resolved.root, ...path].join('/'), { signal })
-  const sequence = sequenceIn(what, resolved)
   const retainedAs = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
   const selection = { root, title: isWhole ? (requested ?? pin?.name ?? retainedAs) : requested, all }
   const pins = selectedPins(allPins, selection)
@@ -171,13 +170,8 @@ function isPart(resolved: Meant, { title, all = false }: RemovalFlags): resolved
   return resolved.ref !== undefined && resolved.path.length > 0 && title === undefined && !all
 }
 
-/** The number in `NAME@3`. */
-function sequenceIn(what: string, { ref }: Meant): string | undefined {
-  return ref?.name === what ? undefined : /@(\d+)$/.exec(what)?.[1]
-}
-
-function isEntireName(what: string, resolved: Meant, { title, all = false }: RemovalFlags): boolean {
-  return resolved.path.length === 0 && sequenceIn(what, resolved) === undefined && title === undefined && !all
+function isEntireName({ path, sequence }: Meant, { title, all = false }: RemovalFlags): boolean {
+  return path.length === 0 && sequence === undefined && title === undefined && !all
 }
 
 /** True if this path has its own pin (`cairn pin add NAME/PATH`). That pin is removed first. */

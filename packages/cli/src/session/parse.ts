@@ -183,10 +183,11 @@ export function parseAck(text: string): (typeof ACKS)[number] {
   return ack
 }
 
-/** Normalises a name. Shell completion turns `photos` into `./photos/`. */
+/** Normalises a name. Shell completion turns `photos` into `./photos/`. A later dot begins a path. */
 export function parseName(text: string): string {
   const pattern = text.split('/').filter((unit) => unit !== '' && unit !== '.')
-  if (pattern.includes('..')) throw refuse('a name', text, 'write it as photos, or as photos/2024')
+  const hasPath = /[^./]\/\.\/./.test(text)
+  if (hasPath || pattern.includes('..')) throw refuse('a name', text, 'write it as photos, or as photos/2024')
   return pattern.length === 0 ? text : pattern.join('/')
 }
 

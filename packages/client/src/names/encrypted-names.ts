@@ -10,6 +10,7 @@ import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { removedIfExpired } from './read-before-update.ts'
 import type { RefOptions, RefSetOptions, Refs, UploadRefs } from './ref-types.ts'
 import { readsFrom } from './refs.ts'
+import { checkNewName, type FindName, type NameLookups, nameFinder } from './target.ts'
 
 export interface Named {
   name: string
@@ -44,7 +45,11 @@ async function withLabel<T extends Named>(secret: Uint8Array, named: T): Promise
 }
 
 /** Wraps the refs API so that it also finds encrypted names. */
-export function withHiddenNames(all: UploadRefs, secrets: readonly Uint8Array[]): UploadRefs {
+export function withHiddenNames(
+  all: UploadRefs,
+  secrets: readonly Uint8Array[],
+  isEncrypted: (root: CID, signal: AbortSignal | undefined) => Promise<boolean>
+): UploadRefs {
   const { creator, ...refs } = all
   const [first] = secrets
   if (first === undefined) return all
@@ -81,6 +86,21 @@ export function withHiddenNames(all: UploadRefs, secrets: readonly Uint8Array[])
       (hidden?.hasForks || hidden?.isExpired) && !(await isReadable(refs, name, options ?? {}))
     return await decryptName(await refs.get(prefersHidden ? hidden.name : name, options))
   }
+  const findName = nameFinder({ get, owners: refs.owners })
+  const findHidden: FindName = async (name, options) => {
+    const hidden = await find(name, options)
+    return hidden?.ref && (await decryptName(hidden.ref))
+  }
+  /** A lookup of a plain name would show the node a path within encrypted content, or what may be such. */
+  const findLonger: NameLookups['findLonger'] = async ({ root, ref }, signal) => {
+    if (ref.hiddenAs !== undefined) return findHidden
+    try {
+      return (await isEncrypted(root, signal)) ? findHidden : findName
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      return findHidden
+    }
+  }
   /** The form of a name that an update uses. A renewal or removal also applies to an expired name. */
   const nameToSet = async (
     name: string,
@@ -96,9 +116,10 @@ export function withHiddenNames(all: UploadRefs, secrets: readonly Uint8Array[])
   }
   return {
     ...refs,
-    ...readsFrom(get),
+    ...readsFrom({ get, findLonger }),
     get,
     async set(name, root, options = {}) {
+      await checkNewName(findName, { name, root }, options.signal)
       const stored = await nameToSet(name, options, { mayCreate: root !== 'same' })
       return await decryptName(await refs.set(stored, root, options).catch(rethrowAs(name, stored)))
     },

@@ -102,6 +102,8 @@ export interface Resolved {
   root: CID
   path: string[]
   ref: { owner: PeerId; name: string; hiddenAs?: string }
+  /** The number in `NAME@3`. Absent for the current state. */
+  sequence?: number
 }
 
 export interface Refs {
@@ -125,7 +127,7 @@ export interface Refs {
   list(options?: RefListOptions): List<Ref>
   /** Yields the current state and then each change, until aborted. */
   watch(name: string, options?: RefOptions): AsyncGenerator<RefState, void>
-  /** The root of `name`, `name@sequence` or `owner/name`, with the path after it. */
+  /** The root of `name`, `name@sequence` or `owner/name`, with the path after it. The longest name wins. */
   resolve(target: string, signal?: AbortSignal): Promise<Resolved>
   /** The candidate owners of a name given without one, in order of precedence. */
   owners(signal?: AbortSignal): Promise<PeerId[]>

@@ -1,6 +1,6 @@
 /**
- * Resolution of user input such as `photos/2024` to a name, or else to a pin's label. Both may contain
- * slashes, like the path after them: an exact match wins, and otherwise the shortest existing prefix.
+ * Resolution of user input such as `photos/2024` to a name, or else to a pin's label. A label may
+ * contain slashes, like the path after it: an exact match wins, and otherwise the shortest existing prefix.
  */
 import { longTitleOf, stateTitles } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
@@ -18,6 +18,8 @@ export interface Meant {
   key?: string
   /** The ref, if it is a name. */
   ref?: Resolved['ref']
+  /** The number in `NAME@3`. Absent for the current state. */
+  sequence?: number
   /** The pin, if the input matched a label instead of a name. */
   pin?: Pin
 }

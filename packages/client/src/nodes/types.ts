@@ -11,8 +11,9 @@ export interface Signalled {
 /** The type, digests and replication status of a CID. */
 export interface ContentStat {
   cid: CID
-  type: 'file' | 'directory' | 'symlink'
-  /** Bytes of a file, or entries of a directory. Unknown for a sharded directory. */
+  /** `other` is any block that is not UnixFS, such as a DAG-CBOR document. */
+  type: 'file' | 'directory' | 'symlink' | 'other'
+  /** Bytes of a file or of that block, or entries of a directory. Unknown for a sharded directory. */
   size: number | undefined
   /** The stored digests of a file. A directory has none. */
   digests: Digests

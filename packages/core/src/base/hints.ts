@@ -63,6 +63,8 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   ['cat FILE \\| cairn put -', 'client.put(createReadStream(FILE))'],
   ['cairn put PATH --name NAME', 'client.put(DATA, { ref: NAME })'],
   ['cairn cat NAME/KEY', "client.get('NAME/KEY')"],
+  ['cairn stat CID', 'client.stat(CID)'],
+  ['cairn car export CID', 'client.car.export(CID)'],
   ['cairn cat CID > FILE', 'client.get(CID)'],
   ['--expect @SHA256SUMS', 'expect: { sums }'],
   // a CLI flag becomes the option of the same name
