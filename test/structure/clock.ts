@@ -15,6 +15,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/blocks/attendance.ts',
     'node/fsck/mark-batching.ts'
   ],
+  'a comparison with the times that nodes have given to a write': ['client/nodes/nodes.ts'],
   'comparisons with the times of files': ['backup/restore/deletion-plan.ts', 'backup/restore/overwrite.ts'],
   'timestamps that are stored or sent': [
     'blocks/text/zip-date.ts',

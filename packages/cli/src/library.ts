@@ -103,7 +103,9 @@ export async function serveNode(node: CairnNode, options: ServeNodeOptions = {})
   const { serveNode: serve } = await import('@cairn/gateway')
   const onStop = (): void => void close().finally(() => node.stop())
   // Only `createNode` makes a `CairnNode`, and it returns the whole node.
-  const { url, close } = await serve(node as InternalNode, { ...options, onStop })
+  const served = node as InternalNode
+  const { url, close } = await serve(served, { ...options, onStop })
+  served.announceHttp(url)
   return { url, close }
 }
 

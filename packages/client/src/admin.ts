@@ -11,7 +11,7 @@ import { createOrigins, createTokens } from './nodes/access.ts'
 import { admissionCalls } from './nodes/admission.ts'
 import { toGcResult, toUsage } from './nodes/json.ts'
 import { nodeCalls } from './nodes/node-calls.ts'
-import { jsonPost, type NodeAt, type Nodes } from './nodes/nodes.ts'
+import { jsonPost, type Nodes } from './nodes/nodes.ts'
 
 interface AdminDependencies {
   nodes: Nodes
@@ -23,7 +23,7 @@ interface AdminDependencies {
 const load = () => import('./lazy-calls.ts')
 
 export function createAdmin({ nodes, refs, pins, secrets }: AdminDependencies): Admin {
-  const first = nodes.all[0] as NodeAt
+  const { first } = nodes
   const decryptName = nameDecryptor(secrets)
   const loadLocks = async () => (await load()).createStateLocks(nodes, secrets)
   return {

@@ -54,9 +54,9 @@ import type { DirEntry, Source } from './upload/source.ts'
 import type { Trash } from './upload/trash.ts'
 
 export interface ClientOptions {
-  /** The URL of one node's HTTP API. */
+  /** The URL of one node's HTTP API. In a private network, other members serve while that node is down. */
   url?: string
-  /** The URLs of several nodes, tried in order. A per-node token overrides `token`. */
+  /** The URLs of the only nodes to use, tried in order. A per-node token overrides `token`. */
   urls?: readonly (string | { url: string; token?: string })[]
   /** An API token, or the `token` file of a data directory. One serves all nodes of a private network. */
   token?: string

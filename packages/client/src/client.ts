@@ -20,7 +20,7 @@ import { lazyMirrors } from './lazy-mirrors.ts'
 import { inPlainText } from './lazy-plain-status.ts'
 import { lazyTrash } from './lazy-trash.ts'
 import { nameDecryptor, withHiddenNames } from './names/encrypted-names.ts'
-import type { RefKey } from './names/keys.ts'
+import { type RefKey, verifies } from './names/keys.ts'
 import { splitOwner } from './names/owners.ts'
 import { createPins } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
@@ -63,7 +63,9 @@ export function createClient(options: ClientOptions): Client {
   const { files, secrets = [], encrypt } = options
   const isGatewayOnly = listed.length === 0 && files !== undefined
   const known = isGatewayOnly ? [{ url: files, token: undefined }] : listed
-  const nodes = createNodes(known, fetch, { post: ownPost, onProgress: options.onProgress })
+  // `urls` means exactly those nodes.
+  const verify = options.urls === undefined ? verifies : undefined
+  const nodes = createNodes(known, fetch, { post: ownPost, onProgress: options.onProgress, verify })
   const fetchAny = createFetchBlock(nodes, { stallMs, direct: options.direct ?? ownPost !== undefined })
   const byUrl =
     files === undefined ? undefined : lazyBlocksByUrl(files, fetch, isGatewayOnly ? undefined : fetchAny)
@@ -235,7 +237,11 @@ export function clientOver(
       ...treeCalls(contents),
       release: receiveBuffers.give
     },
-    node: async () => toNodeInfo(await nodes.anyJson({ path: '/v1/node' })),
+    async node() {
+      // A learned member is not the node that the caller means.
+      const call = { path: '/v1/node' }
+      return toNodeInfo(await (nodes.all.length === 1 ? nodes.json(nodes.first, call) : nodes.anyJson(call)))
+    },
     peers: () => listOfAll(async () => toPeers(await nodes.anyJson({ path: '/v1/peers' }))),
     invite: (options) => createInvite(nodes, options),
     async *events(options = {}) {

@@ -188,6 +188,7 @@ export type { Copy } from './gc/trim.ts'
 export * from './locks/owner.ts'
 export * from './locks/statements.ts'
 export * from './locks/table.ts'
+export { apiProofStatement, mayFailOverTo } from './membership/api-failover.ts'
 export { missedMembers } from './membership/join.ts'
 export {
   chooseLinkServer,

@@ -51,7 +51,7 @@ function withWrong(wrong: Wrong, headers: Record<string, string>, host: string):
 guard('only these routes answer without a token, and none of them shows a name or a root', () => {
   const withAccess = (wanted: Route['access']) =>
     ROUTES.filter(({ access }) => access === wanted).map(({ method, path }) => `${method} ${path}`)
-  const fixed = ['/', '/page/:file', '/healthz', '/readyz', '/openapi.json', '/v1/docs']
+  const fixed = ['/', '/page/:file', '/healthz', '/readyz', '/openapi.json', '/v1/docs', '/v1/failover/proof']
   // These need a code or a link, which only an authorized client gets.
   const byLink = ['POST /v1/sign-in', 'GET /v1/content/:key/*path', 'GET /open/*path', 'GET /ipfs/:cid']
   assert.equal(withAccess('open').sort(), [...fixed.map((path) => `GET ${path}`), ...byLink].sort())

@@ -6,6 +6,7 @@ import { CairnError, checkMetadata, type PeerId } from '@cairn/core'
 import type { AccessSync } from './access/access-sync.ts'
 import { createCredentialRegistry } from './access/registry.ts'
 import { sharedAccessOf } from './access/shared-access.ts'
+import { createApiFailover } from './admin/api-failover.ts'
 import { depart } from './admin/decommission.ts'
 import { expelNode, revokeInvites } from './admin/expel.ts'
 import { createLinkServers } from './admin/link-servers.ts'
@@ -112,6 +113,7 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       checkMetadata({ ...core.placementRecord, http })
       shell.dispatch({ type: 'describe', metadata: { http } })
     },
+    failover: createApiFailover(shell, () => face.peers()),
     files,
     ...sealer,
     ownerSealers: async () =>

@@ -54,7 +54,7 @@ export async function splitOff({ home, capacity, ...plan }: SplitPlan): Promise<
     try {
       const served = await serveNode(node, { port: 0, onStop: () => {} })
       try {
-        const to = createClient({ url: served.url, token: node.token })
+        const to = createClient({ urls: [served.url], token: node.token })
         return { network: node.network.id, ...(await copy(to, plan, whole)) }
       } finally {
         await served.close()

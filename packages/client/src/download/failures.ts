@@ -92,6 +92,7 @@ export function recordFailure(
   } else {
     const isPerBlock = type === 'refused' && PER_BLOCK_CODES.has(error.code)
     if (!isPerBlock) queue.nodes.avoid(node)
+    if (type === 'stalled' || (type === 'torn' && delivered === 0)) queue.nodes.setDown(node)
     for (const pending of undelivered.slice(0, blamedCount(type, isPerBlock, delivered))) {
       pending.failures = new Map(pending.failures).set(node, error)
     }

@@ -118,7 +118,7 @@ function countRequest(queue: Queue, source: Source | undefined, by: 1 | -1): voi
 function guardOf({ nodes, direct, timeouts }: Queue, { node, source, isLastNode }: Batch) {
   const limitMs = (gapMs: number): number =>
     source && direct ? timeouts.ofHolder(direct.lateMs, gapMs) : timeouts.ofNode(isLastNode)
-  return guardProgress(node, limitMs, nodes.all.includes(node) ? timeouts.recordGap : undefined)
+  return guardProgress(node, limitMs, nodes.ranked().includes(node) ? timeouts.recordGap : undefined)
 }
 
 /** Runs one request to one node: delivers the blocks that arrive and requeues the rest. */

@@ -54,9 +54,9 @@ export function sourcesFor({ direct }: Queue, block: PendingBlock, now: number):
 
 /** Takes the next batch for one source, dividing the queue among the available request slots. */
 export function takeBatch(queue: Queue): Batch | undefined {
-  dropSettled(queue)
-  const { waiting } = queue
   const ranked = queue.nodes.ranked()
+  dropSettled(queue, ranked)
+  const { waiting } = queue
   const now = performance.now()
   const { perHolder, free } = requestSlots(queue)
   const isBackingOff = (node: NodeAt): boolean => (queue.backoffUntilMs.get(node) ?? 0) > now
@@ -94,7 +94,7 @@ export function takeBatch(queue: Queue): Batch | undefined {
     else waiting[end++] = next
   }
   waiting.length = end
-  const isLastNode = batch.some(({ failures }) => failures.size === queue.nodes.all.length - 1)
+  const isLastNode = batch.some(({ failures }) => ranked.every((one) => one === node || failures.has(one)))
   return { node, source, blocks: batch, isLastNode }
 }
 
@@ -134,12 +134,12 @@ export function fastestSource(sources: readonly Source[], perHolder: number): Ch
 }
 
 /** Removes the blocks that were abandoned, or that every node has failed to deliver. */
-function dropSettled(queue: Queue): void {
+function dropSettled(queue: Queue, ranked: readonly NodeAt[]): void {
   const { waiting } = queue
   let end = 0
   for (let i = 0; i < waiting.length; i++) {
     const block = waiting[i] as PendingBlock
-    const hasFailedEverywhere = block.failures.size === queue.nodes.all.length
+    const hasFailedEverywhere = block.failures.size > 0 && ranked.every((node) => block.failures.has(node))
     if (hasFailedEverywhere && !block.settled) {
       const failures = [...block.failures].map(([node, error]) => ({ node, error }))
       fail(queue, block, allFailed(failures, `no node could serve the block ${block.cid}`))

@@ -80,7 +80,7 @@ export function createMirrors(
   refs: Pick<Refs, 'get' | 'list' | 'owner'>,
   { key, decryptName }: Caller
 ): Mirrors {
-  const first = nodes.all[0] as NodeAt
+  const { first } = nodes
   const listed = async (signal: AbortSignal | undefined): Promise<Mirror[]> => {
     const { mirrors } = (await nodes.json(first, { path: '/v1/mirrors', signal })) as { mirrors: Json[] }
     return mirrors.map(toMirror)

@@ -63,19 +63,26 @@ export interface NetworkInfo {
 
 /** The first node's id. It is the default owner if there is neither a client key nor a shared key. */
 export async function firstId(context: RefContext, signal: AbortSignal | undefined): Promise<PeerId> {
-  context.firstId ??= context.nodes
-    .json(context.nodes.all[0] as NodeAt, { path: '/v1/node', signal })
-    .then((json) => {
-      const { id, network } = toNodeInfo(json)
-      context.siblings = network.siblings
-      return id
-    })
+  context.firstId ??= askFirstId(context, signal)
   try {
     return await context.firstId
   } catch (error) {
     context.firstId = undefined
     throw error
   }
+}
+
+/** Where the network has a shared key, a client can do without its first node, and does not wait for it. */
+async function askFirstId(context: RefContext, signal: AbortSignal | undefined): Promise<PeerId> {
+  const { nodes } = context
+  const node = context.network?.owner === undefined ? nodes.first : (nodes.all[0] as NodeAt)
+  if (node !== nodes.first && nodes.isDown(node) && nodes.ranked()[0] !== node) {
+    if (node.id !== undefined) return node.id
+    throw new CairnError('UNREACHABLE', `${node.url} is down`, { hint: 'retry when it is back' })
+  }
+  const { id, network } = toNodeInfo(await nodes.json(node, { path: '/v1/node', signal }))
+  context.siblings = network.siblings
+  return id
 }
 
 export async function networkOf(context: RefContext, signal: AbortSignal | undefined): Promise<string> {

@@ -1,8 +1,8 @@
 /** Ref updates that a node signs: the first node with its own key, or any node with the network's. */
-import { CairnError, type PeerId } from '@cairn/core'
+import { CairnError, compareRefs, type PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { askAny, type Call, jsonPost, type NodeAt } from '../nodes/nodes.ts'
-import { type Json, type RefContext, read, recordSeen, toReceipts, toRef } from './ref-read.ts'
+import { askAny, type Call, jsonPost } from '../nodes/nodes.ts'
+import { type Json, type RefContext, read, recordSeen, seenOf, toReceipts, toRef } from './ref-read.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
 
 /** Updates a ref of the first node's key. Only that node can sign it. */
@@ -11,7 +11,7 @@ export async function setByNode(
   { name, root, options }: RefUpdateRequest
 ): Promise<RefWithReceipts> {
   const call = callOf('self', { name, root, options })
-  return await onSet(context, name, await context.nodes.json(context.nodes.all[0] as NodeAt, call))
+  return await onSet(context, name, await context.nodes.json(context.nodes.first, call))
 }
 
 /** Updates a ref of the shared key. Any node can sign it. */
@@ -21,6 +21,12 @@ export async function setByNetwork(
   { name, root, options }: RefUpdateRequest
 ): Promise<RefWithReceipts> {
   const call = callOf(owner, { name, root, options })
+  if (options.ifSequence === undefined) {
+    const confirm = await confirmation(context, owner, { name, root, options })
+    const json = await context.nodes.anyJson({ ...call, confirm })
+    return isRead(json) ? json : await onSet(context, name, json)
+  }
+  // The condition lets at most one attempt succeed, so the update may be sent to another node.
   let isRepeated = false
   const json = await askAny(context.nodes, async (node) => {
     try {
@@ -41,6 +47,26 @@ export async function setByNetwork(
     }
   })
   return isRead(json) ? json : await onSet(context, name, json)
+}
+
+/** Recognizes an update by its root and metadata, in a record that is newer than the request. */
+async function confirmation(
+  context: RefContext,
+  owner: PeerId,
+  { name, root, options: { metadata = {}, signal } }: RefUpdateRequest
+): Promise<NonNullable<Call['confirm']>> {
+  const before = await seenOf(context, { owner, name })
+  return async (sinceMs) => {
+    const current = await read(context, { owner, name }, { latest: true, signal })
+    const isNew =
+      (before === undefined || compareRefs(current, before) > 0) &&
+      current.receipts.some(({ timeMs }) => timeMs >= sinceMs)
+    const matches =
+      root !== 'same' &&
+      pointsTo(current, root) &&
+      Object.entries(metadata).every(([key, value]) => current.metadata[key] === value)
+    return isNew && matches ? { ...current, isRead: true } : undefined
+  }
 }
 
 const isRead = (json: unknown): json is RefWithReceipts => (json as { isRead?: true }).isRead === true

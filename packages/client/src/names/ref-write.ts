@@ -155,7 +155,7 @@ async function runStep(
     const awaitsConfirmation =
       write.unconfirmedSinceMs !== undefined &&
       performance.now() < write.unconfirmedSinceMs + UNCONFIRMED_VOTERS_MS
-    if (++write.tries >= Math.min(FAILOVERS_MAX, 2 * context.nodes.all.length) && !awaitsConfirmation)
+    if (++write.tries >= Math.min(FAILOVERS_MAX, 2 * context.nodes.ranked().length) && !awaitsConfirmation)
       throw allFailed([...write.failures].map(([node, error]) => ({ node, error })))
     context.nodes.avoid(node)
     // The first failover is immediate, because the previous node is probably down.
@@ -265,7 +265,7 @@ async function checkDraft(
   // The node may be honest, and have started while the nodes with later records were offline.
   if (seen !== undefined && compareRefs(body, seen) <= 0) throw staleNodeError(from, want.name)
   // Another node must confirm the next voters, and a first record's N.
-  const others = context.nodes.ranked().filter((node) => node !== from)
+  const others = context.nodes.ranked().filter((node) => node !== from && !context.nodes.isDown(node))
   const queryOthers = <T>(path: string, read: (json: unknown) => T) =>
     firstAnswer(others, async (node) => read(await context.nodes.json(node, { path, signal })))
   const voters = body.electorate.length

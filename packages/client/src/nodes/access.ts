@@ -1,6 +1,6 @@
 /** Restricted API tokens, and the web origins that the first node allows. */
 import { type List, listOfAll } from './list.ts'
-import { type Call, jsonPost, type NodeAt, type Nodes } from './nodes.ts'
+import { type Call, jsonPost, type Nodes } from './nodes.ts'
 import type { Signalled } from './types.ts'
 
 export interface Token {
@@ -50,8 +50,7 @@ export interface Origins {
 
 export function createTokens(nodes: Nodes): Tokens {
   const path = '/v1/tokens'
-  const json = (call: Call, local?: boolean) =>
-    local ? nodes.json(nodes.all[0] as NodeAt, call) : nodes.anyJson(call)
+  const json = (call: Call, local?: boolean) => (local ? nodes.json(nodes.first, call) : nodes.anyJson(call))
   return {
     add: async ({ signal, ...request }) =>
       (await json(jsonPost(path, request, signal), request.local)) as Token & { token: string },
@@ -66,7 +65,7 @@ export function createTokens(nodes: Nodes): Tokens {
 
 export function createOrigins(nodes: Nodes): Origins {
   const path = '/v1/origins'
-  const json = (call: Call) => nodes.json(nodes.all[0] as NodeAt, call)
+  const json = (call: Call) => nodes.json(nodes.first, call)
   return {
     add: async (origin, { signal } = {}) =>
       ((await json(jsonPost(path, { origin }, signal))) as { origin: string }).origin,

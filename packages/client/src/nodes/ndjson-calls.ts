@@ -3,7 +3,7 @@ import type { ImportFinding, ImportProgress, ImportRequest } from '@cairn/blocks
 import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { toEvent, toFsckReport, toProof } from './json.ts'
-import { askAny, type Call, jsonPost, type NodeAt, type Nodes } from './nodes.ts'
+import { askAny, byRank, type Call, jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import { errorIn, readLines, resultIn } from './responses.ts'
 import type {
   FsckProgress,
@@ -104,7 +104,7 @@ export async function proveDag(
   options: { onProgress?: (progress: ProofProgress) => void } & Signalled
 ): Promise<ProofResult> {
   let failure: unknown
-  for (const node of nodes.ranked()) {
+  for (const node of byRank(nodes)) {
     try {
       return toProof(await streamedCall(nodes, node, { path: `/v1/prove/${root}`, ...options }))
     } catch (error) {

@@ -1,14 +1,18 @@
 /**
- * HTTP transport to the configured nodes: ranking, failover, and liveness probes of silent nodes. Every
- * failure is a CairnError that names the node.
+ * HTTP transport to a client's nodes, with failover. Every failure is a CairnError that names the node. A
+ * write that may have reached one node is never sent to another, unless it is idempotent.
  */
-import type { Block, CarSection, COMPRESSED_CAR_TYPE } from '@cairn/blocks'
+import type { COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import { CairnError, type ErrorCode } from '@cairn/core'
-import type { CID } from 'multiformats/cid'
 import { compressionFor } from '#compression'
-import { probeLiveness } from './liveness.ts'
-import { errorOf, JSON_ACCEPTED, jsonOf, piecesOf, type RawResponse, reasonOf } from './responses.ts'
+import type { Liveness } from './liveness.ts'
+import type { Verify } from './members.ts'
+import type { NodeAt } from './node-at.ts'
+import { errorOf, JSON_ACCEPTED, jsonOf, piecesIn, type RawResponse, reasonOf } from './responses.ts'
+import { createRoster } from './roster.ts'
 import type { WorkProgress } from './types.ts'
+
+export type { BlockCompressor, Compression, NodeAt } from './node-at.ts'
 
 /** A failed node is ranked last for this long, ms: about one restart. */
 export const AVOID_MS = 30_000
@@ -38,27 +42,6 @@ export type Post = (
   }
 ) => Promise<RawResponse>
 
-/** Replaces the blocks that are worth it by their frames. It learns from the earlier blocks of its upload. */
-export type BlockCompressor = (blocks: readonly Block[]) => Promise<CarSection[]>
-
-export interface Compression {
-  createCompressor(): BlockCompressor
-  /** The block in a frame, unverified. @throws CairnError BLOCK_CORRUPT unless it has exactly this size */
-  decompress(cid: CID, frame: Uint8Array, size: number): Uint8Array
-}
-
-export interface NodeAt {
-  readonly url: string
-  readonly token: string | undefined
-  /** Until this time the node is ranked last. */
-  avoidUntilMs: number
-  hasAnswered: boolean
-  /** Set if blocks should travel compressed to and from this node. */
-  readonly compression?: Compression | undefined
-  /** Whether its last response to an upload offered to store frames. */
-  acceptsCompressed?: boolean
-}
-
 export interface Call {
   method?: 'GET' | 'POST' | 'DELETE'
   path: string
@@ -66,10 +49,17 @@ export interface Call {
   type?: 'application/json' | 'application/vnd.ipld.car' | typeof COMPRESSED_CAR_TYPE
   accept?: string | undefined
   signal?: AbortSignal | undefined
+  /** Like `signal`, but the request then fails as UNREACHABLE. */
+  deadline?: AbortSignal
   /** Set if the caller detects stalls itself. */
   unwatched?: boolean
   /** Set for an idempotent POST. */
   repeatable?: boolean
+  /**
+   * For a write of `anyJson` whose reply was lost: returns its result if a read shows that it was applied.
+   * @param sinceMs the earliest time that a node's clock can have given to the write, ms since 1970
+   */
+  confirm?: (sinceMs: number) => Promise<object | undefined>
   /** Receives this call's progress, instead of the client's listener. */
   onProgress?: OnWork
 }
@@ -87,17 +77,25 @@ export interface JsonRequest {
 }
 
 export interface Nodes {
+  /** The configured nodes. */
   readonly all: readonly NodeAt[]
-  /** The nodes in configured order, with recently failed ones last. */
+  /** The first of them, for calls that no other node can serve. Those wait longer for a silent node. */
+  readonly first: NodeAt
+  /** Whether the client has, or may learn, a second node. */
+  readonly canFailOver: boolean
+  /** The nodes to use now, with recently failed ones last. A failure can add learned members to them. */
   ranked(): NodeAt[]
   avoid(node: NodeAt): void
+  /** Whether the node has failed to answer, and has not answered since. */
+  isDown(node: NodeAt): boolean
+  setDown(node: NodeAt): void
   /** The node's successful response. @throws the node's error, or UNREACHABLE, BAD_MESSAGE */
   call(node: NodeAt, call: Call): Promise<Response>
   /** The body of a successful POST. */
   pieces(node: NodeAt, request: JsonRequest): Promise<Pick<RawResponse, 'pieces' | 'lasts'>>
   /** The JSON of a call to one node. */
   json(node: NodeAt, call: Call): Promise<unknown>
-  /** The JSON of a call to the first node that can answer. */
+  /** The JSON of a call to the first node that can answer. A write is applied at most once. */
   anyJson(call: Call): Promise<unknown>
 }
 
@@ -123,6 +121,19 @@ const FAILOVER_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'BAD_CAR'
 ])
 
+/** The errors among those after which a write may have taken effect, or may yet. */
+const UNKNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
+  'UNREACHABLE',
+  'TIMEOUT',
+  'BAD_MESSAGE',
+  'INTERNAL',
+  'TOO_FEW_REPLICAS'
+])
+/** A node that has been silent for longer is probed before a write, ms. Most writes follow a read at once. */
+const RECENT_ANSWER_MS = 25
+/** How far a node's clock may be behind the client's, if a write is to be recognized, ms. */
+const CLOCK_MARGIN_MS = 1_000
+
 export function shouldFailOver(error: CairnError): boolean {
   return FAILOVER_CODES.has(error.code)
 }
@@ -133,10 +144,17 @@ export function shouldFailOver(error: CairnError): boolean {
  */
 const responseSignals = new WeakMap<Response, AbortSignal>()
 
+export interface NodesOptions {
+  post?: Post | undefined
+  onProgress?: OnWork | undefined
+  /** Verifies a member's signature. With it, a client with one URL and a token learns the other members. */
+  verify?: Verify | undefined
+}
+
 export function createNodes(
   urls: readonly { url: string; token?: string | undefined }[],
   fetch: Fetch,
-  { post, onProgress }: { post?: Post | undefined; onProgress?: OnWork | undefined } = {}
+  { post, onProgress, verify }: NodesOptions = {}
 ): Nodes {
   const all: NodeAt[] = urls.map(({ url, token }) => ({
     url: baseOf(url),
@@ -145,88 +163,201 @@ export function createNodes(
     hasAnswered: false,
     compression: compressionFor(baseOf(url))
   }))
-  if (all.length === 0) throw new TypeError('a client needs the url of at least one node')
+  const [configured] = all
+  if (configured === undefined) throw new TypeError('a client needs the url of at least one node')
+  const learns = verify !== undefined && all.length === 1 && configured.token !== undefined
+  const canFailOver = learns || all.length > 1
 
-  const watched = async <T>(
-    node: NodeAt,
-    request: Call,
-    ask: (signal: AbortSignal) => Promise<T>
-  ): Promise<T> => {
-    request.signal?.throwIfAborted()
-    const probe = (signal: AbortSignal) => fetch(`${node.url}/healthz`, { signal, cache: 'no-store' })
-    const watch = request.unwatched === true ? undefined : probeLiveness(probe)
-    const signals = [request.signal, watch?.signal].filter((signal) => signal !== undefined)
-    const signal = signals.length === 1 ? (signals[0] as AbortSignal) : AbortSignal.any(signals)
-    try {
-      const answer = await ask(signal)
-      node.hasAnswered = true
-      return answer
-    } catch (cause) {
-      request.signal?.throwIfAborted()
-      throw unreachable(node, watch?.signal.aborted === true ? watch.signal.reason : cause)
-    } finally {
-      watch?.stop()
+  const viaFetch = async (node: NodeAt, request: Call, signal: AbortSignal): Promise<Response> => {
+    const answer = await fetch(node.url + request.path, initOf(node, request, signal))
+    if (isRedirect(answer)) {
+      await answer.body?.cancel()
+      throw new Error('unexpected redirect')
     }
-  }
-  const call = async (node: NodeAt, request: Call): Promise<Response> => {
-    const response = await watched(node, request, async (signal) => {
-      const answer = await fetch(node.url + request.path, initOf(node, request, signal))
-      if (isRedirect(answer)) {
-        await answer.body?.cancel()
-        throw new Error('unexpected redirect')
-      }
-      responseSignals.set(answer, signal)
-      return answer
-    })
-    if (response.ok) return response
-    throw await errorOf(node.url, response)
+    responseSignals.set(answer, signal)
+    return answer
   }
   /** Uses a raw socket where available, because loading `fetch` takes longer than a small request. */
-  const rawCall = async (node: NodeAt, request: Call): Promise<Response | RawResponse> => {
+  const viaSocket: Send<Response | RawResponse> = (node, request, signal) => {
     const { method = 'GET', path, body = '' } = request
-    if (post === undefined || method === 'DELETE' || !node.url.startsWith('http:')) return call(node, request)
-    const once = method === 'POST' && request.repeatable !== true
-    const response = await watched(node, request, (signal) =>
-      post(node.url + path, { method, headers: headersOf(node, request), body, signal, once })
-    )
-    if (response.status >= 200 && response.status < 300) return response
-    throw await errorOf(node.url, response)
+    if (post === undefined || method === 'DELETE' || !node.url.startsWith('http:'))
+      return viaFetch(node, request, signal)
+    const once = !isRepeatable(request)
+    return post(node.url + path, { method, headers: headersOf(node, request), body, signal, once })
   }
-  const pieces: Nodes['pieces'] = async (node, request) => {
-    const options = { method: 'POST', type: 'application/json', unwatched: true, repeatable: true } as const
-    const answer = await rawCall(node, { ...request, ...options })
-    return 'pieces' in answer ? answer : { pieces: piecesOf(answer), lasts: true }
+  const roster = createRoster(
+    all,
+    {
+      async health({ url }, signal) {
+        const { ok, body } = await fetch(`${url}/healthz`, { signal, cache: 'no-store' })
+        await body?.cancel()
+        return { ok }
+      },
+      // The roster does not know a copy of the node, so the request is sent as it is.
+      json: (node, path, signal) => json({ ...node }, { path, deadline: signal })
+    },
+    learns ? verify : undefined
+  )
+  /** Undefined unless another node could serve the request. */
+  const replaceable = (node: NodeAt): Liveness | undefined =>
+    canFailOver && node.sameAs === undefined ? roster.livenessOf(node) : undefined
+
+  /** The successful response. @param abort the signal of the exchange must include this controller's */
+  const exchange = async <R extends Response | RawResponse>(
+    node: NodeAt,
+    request: Call,
+    { send, abort, signal }: { send: Send<R>; abort: AbortController; signal: AbortSignal }
+  ): Promise<R> => {
+    request.signal?.throwIfAborted()
+    const liveness = request.unwatched === true ? undefined : roster.livenessOf(node)
+    const stops = [
+      liveness?.watch('in-any-case', abort),
+      replaceable(node)?.watch('if-another-answers', abort)
+    ]
+    let response: R
+    try {
+      const admission = roster.admit(node, signal)
+      if (admission !== undefined) await admission
+      const learning = roster.learnFrom(node, signal)
+      response = await send(node, request, signal)
+      node.hasAnswered = true
+      roster.setAlive(node)
+      if (learning !== undefined) await learning
+    } catch (cause) {
+      request.signal?.throwIfAborted()
+      roster.setDown(node)
+      if (CairnError.is(cause, 'UNREACHABLE')) throw cause
+      throw unreachable(node, abort.signal.aborted ? abort.signal.reason : cause)
+    } finally {
+      for (const stop of stops) stop?.()
+    }
+    if (response.status >= 200 && response.status < 300) return response
+    const error = await errorOf(node.url, response)
+    // A node that is stopping, a proxy without its node, or another program on the node's port.
+    if (error.code === 'UNREACHABLE' || error.code === 'BAD_MESSAGE') roster.setDown(node)
+    throw error
+  }
+  /** The successful response. Its body ends too if the node falls silent while another answers. */
+  const open = async (node: NodeAt, request: Call, abort: AbortController): Promise<RawResponse> => {
+    const signal = signalOf(request, abort)
+    const answer = await exchange(node, request, { send: viaSocket, abort, signal })
+    const liveness = replaceable(node)
+    const pieces = piecesIn(answer)
+    return {
+      status: answer.status,
+      headers: answer.headers,
+      lasts: !('lasts' in answer) || answer.lasts,
+      pieces: liveness === undefined ? pieces : watchPieces(pieces, liveness, { abort, signal })
+    }
   }
   const json = async (node: NodeAt, request: Call): Promise<unknown> => {
     const idleAbort = new AbortController()
-    const caller = request.signal
-    const signal = caller === undefined ? idleAbort.signal : AbortSignal.any([caller, idleAbort.signal])
-    const query = { ...request, signal, accept: JSON_ACCEPTED }
-    const answer = await rawCall(node, query)
-    return jsonOf(answer, { url: node.url, idleAbort, caller, onProgress: request.onProgress ?? onProgress })
+    const answer = await open(node, { ...request, accept: JSON_ACCEPTED }, idleAbort)
+    const reading = { url: node.url, idleAbort, caller: request.signal }
+    try {
+      return await jsonOf(answer, { ...reading, onProgress: request.onProgress ?? onProgress })
+    } catch (error) {
+      if (CairnError.is(error, 'UNREACHABLE')) roster.setDown(node)
+      throw error
+    }
+  }
+  /** Fails over only while the write is known not to have been applied. */
+  const write = async (request: Call): Promise<unknown> => {
+    const sinceMs = Date.now() - CLOCK_MARGIN_MS
+    const outcome = await askAny(nodes, async (node) => {
+      if (roster.isDown(node) || roster.silenceOf(node) > RECENT_ANSWER_MS)
+        await json(node, { path: '/healthz', signal: request.signal })
+      try {
+        return { result: await json(node, request) }
+      } catch (error) {
+        if (!CairnError.is(error) || !UNKNOWN_OUTCOME_CODES.has(error.code)) throw error
+        nodes.avoid(node)
+        return { error }
+      }
+    })
+    if (outcome.error === undefined) return outcome.result
+    // If the read fails too, the outcome stays unknown, and the write's own error says why.
+    const confirmed = await request.confirm?.(sinceMs).catch(() => request.signal?.throwIfAborted())
+    if (confirmed !== undefined) return confirmed
+    throw outcomeUnknown(outcome.error)
   }
   const nodes: Nodes = {
     all,
-    ranked() {
-      const now = performance.now()
-      const avoided = (node: NodeAt): number => (node.avoidUntilMs > now ? node.avoidUntilMs : 0)
-      return all.toSorted((a, b) => avoided(a) - avoided(b))
-    },
+    first: { ...configured, sameAs: configured },
+    canFailOver,
+    ranked: roster.ranked,
     avoid(node) {
       node.avoidUntilMs = performance.now() + AVOID_MS
     },
-    call,
-    pieces,
+    isDown: roster.isDown,
+    setDown: roster.setDown,
+    call(node, request) {
+      const abort = new AbortController()
+      return exchange(node, request, { send: viaFetch, abort, signal: signalOf(request, abort) })
+    },
+    pieces(node, request) {
+      const options = { method: 'POST', type: 'application/json', unwatched: true, repeatable: true } as const
+      return open(node, { ...request, ...options }, new AbortController())
+    },
     json,
-    anyJson: (request) => askAny(nodes, (node) => json(node, request))
+    anyJson: (request) =>
+      canFailOver && !isRepeatable(request) ? write(request) : askAny(nodes, (node) => json(node, request))
   }
   return nodes
+}
+
+type Send<R> = (node: NodeAt, request: Call, signal: AbortSignal) => Promise<R>
+
+function isRepeatable({ method = 'GET', repeatable }: Call): boolean {
+  return method === 'GET' || repeatable === true
+}
+
+function signalOf({ signal, deadline }: Call, abort: AbortController): AbortSignal {
+  const others = [signal, deadline].filter((one) => one !== undefined)
+  return others.length === 0 ? abort.signal : AbortSignal.any([...others, abort.signal])
+}
+
+/** The watch also ends with the signal, because a reader may abandon the pieces. */
+async function* watchPieces(
+  pieces: AsyncIterable<Uint8Array>,
+  liveness: Liveness,
+  { abort, signal }: { abort: AbortController; signal: AbortSignal }
+): AsyncGenerator<Uint8Array, void> {
+  const stop = liveness.watch('if-another-answers', abort)
+  signal.addEventListener('abort', stop, { once: true })
+  try {
+    for await (const piece of pieces) {
+      liveness.answered()
+      yield piece
+    }
+  } finally {
+    signal.removeEventListener('abort', stop)
+    stop()
+  }
+}
+
+function outcomeUnknown(cause: CairnError): CairnError {
+  if (cause.code !== 'UNREACHABLE') return cause
+  return new CairnError('UNREACHABLE', `the outcome of the write is unknown: ${cause.message}`, {
+    cause,
+    hint: 'read the data to see whether the write took effect, and repeat it if not'
+  })
+}
+
+/** Yields each node once, by its rank at that moment. */
+export function* byRank(nodes: Pick<Nodes, 'ranked'>): Generator<NodeAt, void> {
+  for (const tried = new Set<NodeAt>(); ;) {
+    const node = nodes.ranked().find((one) => !tried.has(one))
+    if (node === undefined) return
+    tried.add(node)
+    yield node
+  }
 }
 
 /** Tries the nodes in order until one answers. @throws the only error, or one that lists all */
 export async function askAny<T>(nodes: Nodes, ask: (node: NodeAt) => Promise<T>): Promise<T> {
   const failures: { node: NodeAt; error: CairnError }[] = []
-  for (const node of nodes.ranked()) {
+  for (const node of byRank(nodes)) {
     try {
       return await ask(node)
     } catch (error) {

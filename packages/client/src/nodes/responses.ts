@@ -205,7 +205,7 @@ async function textOf(pieces: AsyncIterable<Uint8Array>, bytesMax: number): Prom
   return text + decoder.decode()
 }
 
-function piecesIn(answer: Response | RawResponse): AsyncIterable<Uint8Array> {
+export function piecesIn(answer: Response | RawResponse): AsyncIterable<Uint8Array> {
   return 'pieces' in answer ? answer.pieces : piecesOf(answer)
 }
 

@@ -94,8 +94,16 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       { ...options, bucket: typed },
       async ({ cid, size }) => {
         const object = { size, etag, ...omitUndefined({ type }) }
-        if (secret === undefined)
-          return await change({ key, object: { ...object, cid: `${cid}` }, ...condition }, options.signal)
+        if (secret === undefined) {
+          const { signal } = options
+          const confirm = async (sinceMs: number) => {
+            const found = await (await reads()).info(key, signal)
+            const isThisPut = found?.cid.equals(cid) && (found.modifiedMs ?? 0) >= sinceMs
+            return isThisPut ? found : undefined
+          }
+          const body = { key, object: { ...object, cid: `${cid}` }, ...condition }
+          return void (await nodes.anyJson({ ...jsonPost(path, body, signal), confirm }))
+        }
         const put = { key, object: { ...object, cid, modifiedMs: Date.now() }, ...condition }
         await (await encryptedBucket()).change([put], secret)
       }

@@ -94,8 +94,9 @@ async function finish(
 /** Best effort: a node that misses this expires the claims later. */
 async function endClaims({ id, auxiliary, nodes, nodesUsed, signal }: Upload): Promise<void> {
   const paths = [id, ...(auxiliary?.batches ? [auxiliary.id] : [])].map((one) => `/v1/uploads/${one}/end`)
+  const reachable = [...nodesUsed].filter((node) => !nodes.isDown(node))
   await Promise.allSettled(
-    [...nodesUsed].flatMap((node) => paths.map((path) => nodes.json(node, { method: 'POST', path, signal })))
+    reachable.flatMap((node) => paths.map((path) => nodes.json(node, { method: 'POST', path, signal })))
   )
 }
 

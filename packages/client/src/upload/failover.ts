@@ -40,14 +40,14 @@ export async function withFailover<T>(upload: Upload, work: (node: NodeAt) => Pr
       if (error.code === 'BUSY') {
         lastAliveMs = performance.now()
         if (lastAliveMs - startedMs > BUSY_RETRY_MS) throw error
-        if (upload.nodes.all.length === 1 || busy++ < BUSY_WAITS_MAX) {
+        if (upload.nodes.ranked().length === 1 || busy++ < BUSY_WAITS_MAX) {
           await wait(retryDelayOf(error), upload.signal)
           continue
         }
       }
       failures.set(node, error)
-      failOver(upload, node)
-      if (failures.size < upload.nodes.all.length) continue
+      failOver(upload, node, failures)
+      if (upload.nodes.ranked().some((one) => !failures.has(one))) continue
       const all = [...failures].map(([node, error]) => ({ node, error }))
       if (performance.now() - lastAliveMs >= retryLimitMs(upload, all))
         throw allFailed(all, 'no node accepted the blocks')
@@ -67,10 +67,11 @@ function retryLimitMs({ holdOutMs }: Upload, failed: readonly { node: NodeAt; er
 }
 
 /** Switches to the next node, unless another batch has already done so. */
-function failOver(upload: Upload, node: NodeAt): void {
+function failOver(upload: Upload, node: NodeAt, failures: ReadonlyMap<NodeAt, unknown>): void {
   upload.nodes.avoid(node)
   if (upload.node !== node) return
-  const next = upload.nodes.ranked()[0] as NodeAt
+  const ranked = upload.nodes.ranked()
+  const next = ranked.find((one) => !failures.has(one)) ?? (ranked[0] as NodeAt)
   if (next === node) return
   upload.node = next
   upload.failovers++

@@ -120,7 +120,7 @@ async function signedLink(
   located: CID | string,
   { lifetimeMs, signal }: LinkOptions
 ): Promise<CreatedLink> {
-  const first = nodes.all[0] as NodeAt
+  const { first } = nodes
   const query = lifetimeMs === undefined ? '' : `?lifetimeMs=${lifetimeMs}`
   const path = `/v1/content/${await reader.stored(located, signal)}${query}`
   const reply = await nodes.json(first, { method: 'POST', path, signal })

@@ -27,7 +27,10 @@ export interface DryRun {
 /** @throws CairnError QUOTA_EXCEEDED */
 export async function checkQuota(nodes: Nodes, { tree, blocksOf, replicas, signal }: DryRun): Promise<void> {
   const ask = async (blocks: readonly { cid: string; size: number }[], earlierBytes = 0) =>
-    (await nodes.anyJson(jsonPost('/v1/quota', { blocks, replicas, earlierBytes }, signal))) as QuotaCheck
+    (await nodes.anyJson({
+      ...jsonPost('/v1/quota', { blocks, replicas, earlierBytes }, signal),
+      repeatable: true
+    })) as QuotaCheck
   const terms = await ask([]).catch((error: unknown) => {
     if (CairnError.is(error, 'FORBIDDEN')) return undefined // the put itself reports the token's rights
     throw error

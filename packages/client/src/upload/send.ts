@@ -109,7 +109,7 @@ async function send(upload: Upload, batch: Batch): Promise<void> {
     return { node, outcomes: await sendTo(upload, node, { batch, checksStored }) }
   }).finally(upload.first.resolve)
   const replicas = confirm(upload, batch, outcomes)
-  if (upload.nodes.all.length > 1) {
+  if (upload.nodes.canFailOver) {
     upload.sent.push({ node, cids: concat(batch.cids.map(({ bytes }) => bytes)), replicas })
   }
 }

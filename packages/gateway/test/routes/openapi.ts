@@ -101,6 +101,8 @@ const SAMPLES: Samples = (reported) => ({
   status: { query: { without: 'zone:z' }, status: 404 },
   usage: {},
   peers: {},
+  'failover-members': {},
+  'failover-proof': { query: { challenge: '0'.repeat(32) }, status: 404 },
   'status-of': { path: { cid: CID_TEXT }, query: { replicas: '1' } },
   prove: { path: { cid: CID_TEXT } },
   unpin: { path: { cid: CID_TEXT }, query: { name: 'c' } },

@@ -81,7 +81,13 @@ const READS = [
   '/v1/locks',
   ...['/v1/nodes/uptime', '/v1/nodes/traffic', '/v1/thumbnails/:cid', '/v1/encrypted-thumbnails/:id']
 ]
-const ANY = ['POST /v1/wrapping-key', 'GET /v1/node', 'GET /v1/token', 'GET /v1/upload-settings']
+const ANY = [
+  'POST /v1/wrapping-key',
+  'GET /v1/node',
+  'GET /v1/failover',
+  'GET /v1/token',
+  'GET /v1/upload-settings'
+]
 const SENDS = [
   'POST /v1/copies',
   'POST /v1/tree-cache',

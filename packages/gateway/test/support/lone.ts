@@ -150,6 +150,7 @@ export function loneNode({
     addresses: () => ['/ip4/127.0.0.1/tcp/1'],
     invite: () => '/ip4/127.0.0.1/tcp/1/p2p/12D3KooWD3eckifWpRn9wQpMG9R9hX3sD158z7EqHWmweQAJU5SA',
     announceHttp: () => {},
+    failover: { members: async () => [], prove: () => new Uint8Array(64) },
     clock: { problem: async () => undefined, check: async () => {} },
     lending: () => ({ diskBytes: 0, capacity: 0, sentInHour: 0, sentInDay: 0, sentInMonth: 0 }),
     disks: {

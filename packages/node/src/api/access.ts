@@ -1,5 +1,5 @@
 /** Access control for a node's HTTP interfaces: scoped tokens and allowed CORS origins. */
-import type { LinkServers } from '@cairn/core'
+import type { LinkServers, PeerId } from '@cairn/core'
 
 /**
  * A token's permission. `read`: read everything that needs no encryption key. `put`: store files and pins.
@@ -131,4 +131,12 @@ export interface SharedLinks {
   add(link: SharedLink): Promise<void>
   /** Durable when it resolves. @throws NOT_FOUND */
   remove(id: string): Promise<void>
+}
+
+/** What lets a client with one URL fail over to other nodes. */
+export interface ApiFailover {
+  /** The online members with an HTTP API. Empty if this token must be sent to no other node. */
+  members(principal: Principal): Promise<{ id: PeerId; url: string }[]>
+  /** Signs the challenge together with the announced URL. @throws NOT_FOUND if there is none */
+  prove(challenge: string): Uint8Array
 }

@@ -31,7 +31,7 @@ import type { ClockProblem, CopyCount, QuotaCheck } from '@cairn/blocks/api'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
 import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Access, CredentialRegistry, NodeLinkServers, SharedLinks } from './access.ts'
+import type { Access, ApiFailover, CredentialRegistry, NodeLinkServers, SharedLinks } from './access.ts'
 import type { NodeBuckets } from './buckets.ts'
 import type { Counters } from './counters.ts'
 import type { NodeDisks } from './disks.ts'
@@ -226,6 +226,7 @@ export interface CairnNode {
   expel(node: string, options?: RevocationOptions): Promise<Expulsion>
   /** Advertises the URL of the HTTP API to other nodes, so that `peers` can show it. */
   announceHttp(url: string): void
+  readonly failover: ApiFailover
   /** An in-process client of this node. It offers the whole client API and needs no server. */
   readonly client: Client
   upload(id: string): Upload

@@ -15,8 +15,12 @@ export function inProcessClient(
   const notServed = () => Promise.reject(new RangeError('an in-process node does not send HTTP bodies'))
   const nodes: Nodes = {
     all: [at],
+    first: at,
+    canFailOver: false,
     ranked: () => [at],
     avoid() {},
+    isDown: () => false,
+    setDown() {},
     call: notServed,
     pieces: notServed,
     json: (_, call) => json(call),

@@ -1,6 +1,7 @@
 /** The routes that need only a node, and the parts from which the gateway defines its own. */
 import { ACCESS_ROUTES } from './access.ts'
 import { BUCKET_ROUTES } from './buckets.ts'
+import { FAILOVER_ROUTES } from './failover.ts'
 import { LOCK_ROUTES } from './locks.ts'
 import { MIRROR_ROUTES } from './mirrors.ts'
 import { NAME_ROUTES } from './names.ts'
@@ -39,6 +40,7 @@ export const SHARED_ROUTES = [
   ...NODE_ROUTES,
   ...STATUS_ROUTES,
   ...PEER_ROUTES,
+  ...FAILOVER_ROUTES,
   ...PIN_ROUTES,
   ...UPLOAD_ROUTES,
   ...NAME_ROUTES,

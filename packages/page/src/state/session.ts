@@ -170,7 +170,7 @@ function onRefused(token: string | undefined): void {
 async function applyToken(token: string | undefined): Promise<void> {
   const url = location.origin
   currentToken.value = token
-  client.value = createClient({ url, ...(token === undefined ? {} : { token }) })
+  client.value = createClient({ urls: [url], ...(token === undefined ? {} : { token }) })
   connectionError.value = undefined
   namesError.value = undefined
   restartPolling()

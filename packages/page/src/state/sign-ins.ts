@@ -55,7 +55,7 @@ export function takeSignIns(): string[] {
 
 /** @param ids the last is that of `token`, which authorizes all revocations */
 export async function revokeSignIns(token: string, ids: readonly string[]): Promise<void> {
-  const { tokens } = createClient({ url: location.origin, token }).admin
+  const { tokens } = createClient({ urls: [location.origin], token }).admin
   const revoke = (id: string) =>
     tokens.rm(id).catch((error: unknown) => {
       const isGone = CairnError.is(error, 'NOT_FOUND') || CairnError.is(error, 'UNAUTHORIZED')

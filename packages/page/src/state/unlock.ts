@@ -71,7 +71,7 @@ export async function unlockIfRemembered(): Promise<void> {
 export const reader = computed((): Client | undefined => {
   if (encryptionKey.value === undefined) return client.value
   const auth = token.value === undefined ? {} : { token: token.value }
-  return createClient({ url: location.origin, ...auth, secrets: [encryptionKey.value] })
+  return createClient({ urls: [location.origin], ...auth, secrets: [encryptionKey.value] })
 })
 
 export function connected(which: { readonly value: Client | undefined } = client): Client {
