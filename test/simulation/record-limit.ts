@@ -37,4 +37,20 @@ test('a full table refuses new names and pins, and serves the others', () =>
     program
   ))
 
+test('names that are created at once, and compete for the last place, do not stop the node', () =>
+  simulate(
+    SEED,
+    async (sim) => {
+      const [host] = await formThree(sim)
+      const puts = Array.from({ length: 2 * LIMIT }, (_, i) => {
+        host.writeFiles(`/notes${i}`, randomFiles(sim, 'note', 1, 100))
+        return host.cairn(`put /notes${i} --name notes${i}`, { exit: 'any' })
+      })
+      const stored = (await Promise.all(puts)).filter(({ exit }) => exit === 0).length
+      assert.ok(stored > 0 && stored <= LIMIT, `${stored} names`)
+      await host.cairn('status', { exit: 'any', prints: new RegExp(`of at most ${LIMIT} names`) })
+    },
+    program
+  ))
+
 test.run()

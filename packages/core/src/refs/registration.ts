@@ -34,7 +34,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { directoryRecord, ensureRef, knownRef, verifyEntry } from './table.ts'
+import { canStoreRef, directoryRecord, ensureRef, knownRef, verifyEntry } from './table.ts'
 
 /** Bytes of a message that are left for the directory record and its receipts. */
 const DIRECTORY_BYTES_MAX = 20 * 1024
@@ -54,7 +54,8 @@ export function registerAndPropose(
 ): RefAction[] {
   const { directory } = refs
   const { request, record } = proposal
-  if (directory === undefined || !createsName(refs, directory, record))
+  // `propose` refuses a record for which this node has no space.
+  if (directory === undefined || !createsName(refs, directory, record) || !canStoreRef(refs.table, record.id))
     return propose(refs, context, proposal)
   if (directory.registrations.size >= UPDATES_MAX) {
     const reason = `this node is already creating ${UPDATES_MAX} names`
