@@ -32,7 +32,7 @@ function pinMany(node: Lone, open: boolean): void {
     const attributes = { replicas: 1, blocks: 1, bytes: 2, createdMs: 0, lifetimeMs: 0 }
     return { owner: node.id, root, upload: '', name: `${i}`, ...attributes }
   })
-  node.pins = async () => pins
+  node.pinPage = async () => ({ pins, next: undefined })
   Object.assign(node.network, { open })
 }
 

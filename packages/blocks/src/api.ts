@@ -423,6 +423,8 @@ export interface NameUsage {
   kind: 'ref' | 'pin'
   /** For a trash entry: its id, and the name whose deleted files it retains. */
   trash?: { id: string; name: string }
+  /** Set in the row that sums an owner's names, or pins, beyond the limit of rows: their number. */
+  summed?: number
   sequence: number
   replicas: number
   root?: CID

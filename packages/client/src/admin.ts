@@ -12,6 +12,7 @@ import { admissionCalls } from './nodes/admission.ts'
 import { toGcResult, toUsage } from './nodes/json.ts'
 import { nodeCalls } from './nodes/node-calls.ts'
 import { jsonPost, type Nodes } from './nodes/nodes.ts'
+import { USAGE_ROWS_MAX } from './nodes/pages.ts'
 
 interface AdminDependencies {
   nodes: Nodes
@@ -57,7 +58,7 @@ export function createAdmin({ nodes, refs, pins, secrets }: AdminDependencies): 
     scrubNetwork: async (options = {}) => (await load()).scrubNetwork(nodes, first, options),
     fsck: async (options = {}) => (await load()).fsck(nodes, first, options),
     async usage({ signal } = {}) {
-      const report = toUsage(await nodes.anyJson({ path: '/v1/usage', signal }))
+      const report = toUsage(await nodes.anyJson({ path: `/v1/usage?rows=${USAGE_ROWS_MAX}`, signal }))
       return { ...report, names: await Promise.all(report.names.map(decryptName)) }
     },
     gc: async ({ now = false, signal } = {}) =>

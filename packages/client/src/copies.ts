@@ -55,21 +55,20 @@ export async function changeCopies(
   await client.put(text, { ref: { name: COPIES_NAME, keep: 0, replicas }, replicas, signal })
 
   const { refs, others } = await namesToChange(client, replicas, signal)
-  const pins = (await client.pins.list({ signal })).filter((pin) => pin.replicas !== replicas)
-  const changes: { label: string; run(): Promise<unknown> }[] = [
-    ...refs.map(({ name }) => ({
-      label: name,
-      run: () => client.refs.set(name, 'same', { replicas, signal })
-    })),
-    ...pins.map((pin) => ({
-      label: pin.name ?? `${pin.root}`,
-      run: () => changePin(client, pin, { replicas, signal })
-    }))
-  ]
+  async function* changes(): AsyncGenerator<{ label: string; run(): Promise<unknown> }> {
+    for (const { name } of refs)
+      yield { label: name, run: () => client.refs.set(name, 'same', { replicas, signal }) }
+    for await (const pin of client.pins.list({ signal }))
+      if (pin.replicas !== replicas)
+        yield { label: pin.name ?? `${pin.root}`, run: () => changePin(client, pin, { replicas, signal }) }
+  }
+  let total = 0
+  for await (const _ of changes()) total++
   const failures: Failure[] = []
   let changed = 0
-  onProgress?.({ done: 0, of: changes.length })
-  for (const [i, { label, run }] of changes.entries()) {
+  let done = 0
+  onProgress?.({ done, of: total })
+  for await (const { label, run } of changes()) {
     try {
       // What was removed since the listing needs no copies.
       if ((await undefinedIfNotFound(run())) !== undefined) changed++
@@ -78,14 +77,15 @@ export async function changeCopies(
       if (!CairnError.is(error)) throw error
       if (failures.push({ label, error }) === FAILURES_MAX) break
     }
-    onProgress?.({ done: i + 1, of: changes.length })
+    total = Math.max(total, ++done)
+    onProgress?.({ done, of: total })
   }
   const [first] = failures
   if (first === undefined) return { replicas, changed, others }
   const labels = failures.map(({ label }) => label).join(', ')
   throw new CairnError(
     first.error.code,
-    `only ${changed} of ${changes.length} names and pins were changed. ` +
+    `only ${changed} of ${total} names and pins were changed. ` +
       `It failed for ${labels}: ${first.error.message}`,
     { cause: first.error, hint: first.error.shellHint ?? 'repeat the change' }
   )

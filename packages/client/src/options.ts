@@ -199,7 +199,9 @@ const CALLS: Calls<Client> = {
     waitFor: [1, WITH_PROGRESS]
   },
   pins: {
-    list: [0, REF],
+    list: [0, { ...REF, cid: true, name: true, automatic: true, versionsOf: true }],
+    addAll: [1, SIGNAL],
+    rmAll: [1, SIGNAL],
     add: [1, { ...SIGNAL, name: true, hide: true, replicas: true, lifetimeMs: true, mustExist: true }],
     rm: [1, { name: true, all: true }]
   },

@@ -272,6 +272,8 @@ export { SKEW_MARGIN_MS } from './refs/expiry.ts'
 export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
+export type { RefSelection } from './refs/listing.ts'
+export { REF_PAGE } from './refs/messages.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
 export { bestRef, knownEntry, type RefOptions, reconfigurationOf } from './refs/refs.ts'
@@ -379,6 +381,7 @@ export {
 } from './refs/rules/horizon.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
 export { withoutLastWrite } from './refs/rules/last-write.ts'
+export { LISTING_KEYS, listingKeysFor, listingKeysOf } from './refs/rules/listing-keys.ts'
 export { decodePin, decodeRecord, facetsOf, hasBucketHistory, recordType } from './refs/rules/meaning.ts'
 export {
   encodeField,
@@ -415,6 +418,7 @@ export {
   UPLOAD_TOMBSTONE_SEQUENCE
 } from './refs/rules/pin-claims.ts'
 export { mergePuts, putsOf } from './refs/rules/pin-puts.ts'
+export { HIDDEN_PREFIX, matchesPinQuery, type PinQuery, QUERY_TITLES_MAX } from './refs/rules/pin-query.ts'
 export { LINEAGE_PREFIX, promotedBody } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export {

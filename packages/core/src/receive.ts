@@ -86,6 +86,7 @@ const RATE_LIMITED: readonly Message['type'][] = [
   ...([
     'ref-list',
     'ref-list-others',
+    'ref-list-keys',
     'ref-list-removals',
     'ref-expiry-poll',
     'ask-hold',

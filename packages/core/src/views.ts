@@ -14,7 +14,7 @@ import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
-import { hasFingerprintSums } from './membership/version.ts'
+import { hasFingerprintSums, listsByKey } from './membership/version.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorContext } from './mirrors/mirrors.ts'
 import { isAsleep, isPeerOnline, onlineMembers } from './placement/holders.ts'
@@ -45,6 +45,7 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     nowMs,
     isStarting,
     isAlive: (peer) => membership.table.known.get(peer)?.member.state === 'alive',
+    listsByKey: (peer) => listsByKey(membership.table.known.get(peer)?.member.version ?? ''),
     isIdle: membership.idleness.isIdle,
     slackMs: requestSlackMs(membership.probing.roundTrips),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)

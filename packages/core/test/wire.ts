@@ -118,6 +118,13 @@ const refMessages = {
     after: refAfter,
     known: some(fc.record({ id: hex(32), digest: hex(8) }))
   }),
+  'ref-list-keys': fc.record({
+    token: varint,
+    owner: fc.option(peerId, { nil: undefined }),
+    after: refAfter,
+    known: some(fc.record({ id: hex(32), digest: hex(8) })),
+    keys: some(fc.constantFrom('pins', 'title:ü'))
+  }),
   'ref-list-removals': fc.record({ token: varint, ids: some(hex(32)) }),
   'ref-listed': fc.record({ token: varint, records: some(known), next: refAfter }),
   'ref-expiry-poll': fc.record({ token: varint, id: hex(32), hash: hex(32) }),

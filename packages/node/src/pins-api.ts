@@ -9,10 +9,11 @@ import { uploadOf } from './upload.ts'
 export function pinsApi(
   shell: Shell,
   pins: Pins
-): Pick<CairnNode, 'upload' | 'pins' | 'pin' | 'unpin' | 'usage'> {
+): Pick<CairnNode, 'upload' | 'pins' | 'pinPage' | 'pin' | 'unpin' | 'usage'> {
   return {
     upload: (upload) => uploadOf(shell, pins, upload),
-    pins: pins.list,
+    pins: async (owner) => (await pins.page({ owner })).pins,
+    pinPage: pins.page,
     async pin(root, request = {}, { onProgress } = {}) {
       shell.usable()
       const pin = await pins.pinStored(root, request, onProgress)

@@ -1,6 +1,6 @@
 /** The part of `CairnNode` for names. */
 import { parseCid } from '@cairn/blocks'
-import { CairnError, checkRefName, type PeerId, recordType } from '@cairn/core'
+import { CairnError, checkRefName, LISTING_KEYS, type PeerId, recordType } from '@cairn/core'
 import type { CairnNode } from './api/node.ts'
 import type { RefRequest } from './api/refs.ts'
 import { checkCopiesOfName } from './claims/copy-check.ts'
@@ -31,6 +31,10 @@ function refuseCid(name: string, { root }: Pick<RefRequest, 'root'>): void {
 
 export function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Siblings): CairnNode['refs'] {
   const { refs } = shell
+  const page: CairnNode['refs']['page'] = async (owner, selection) => {
+    const listed = await refs.page([owner], selection, { checkpoints: true })
+    return { ...listed, refs: listed.refs.filter((ref) => recordType(ref) !== 'claim-group') }
+  }
   return {
     get: async (ref, options) => withExpiry(shell, await readConfirmingAbsence(shell, ref, options)),
     async set(name, request, owner = shell.id, { onProgress, restricted } = {}) {
@@ -50,8 +54,9 @@ export function refsApi(shell: Shell, ownNames: Shell['refs'], siblings: Sibling
     propose: refs.propose,
     checkCopies: (ref, check) => checkCopiesOfName(shell, ref, check),
     lossToken: () => lossToken(shell),
-    list: async (owner) =>
-      (await refs.list(owner, { checkpoints: true })).filter((ref) => recordType(ref) !== 'claim-group'),
+    list: async (owner, { pins = true } = {}) =>
+      (await page(owner, { keys: [LISTING_KEYS.names, ...(pins ? [LISTING_KEYS.pins] : [])] })).refs,
+    page,
     carried: () => shell.core.refs.table.stored.size
   }
 }

@@ -97,7 +97,8 @@ async function titlesOf(
   }
   try {
     for (const { root, name } of await client.refs.list({ trusted: true, signal })) add(`${root}`, name)
-    for await (const { root, name } of client.pins.list({ signal })) add(`${root}`, name)
+    for (const cid of roots.filter((root) => !titles.has(root)))
+      for await (const { name } of client.pins.list({ cid, signal })) add(cid, name)
   } catch (error) {
     if (!CairnError.is(error, 'FORBIDDEN')) throw error
   }

@@ -39,7 +39,7 @@ export async function listVersions(context: Context, typed: string) {
   const { owner, name: where } = splitOwner(typed)
   const { signal } = context
   const client = await context.client()
-  const backups = await allBackups(client, signal, owner)
+  const backups = await allBackups(client, signal, { owner })
   const [name] = [...backups.keys()]
     .filter((one) => where.startsWith(`${one}/`))
     .sort((a, b) => b.length - a.length)

@@ -203,6 +203,9 @@ async function salvageAll(job: Recovery, options: SalvageOptions): Promise<void>
 /** A pin's ref is named by its CID, but users know its label. */
 async function labelPins({ client, signal }: Recovery, rows: readonly RecoveryRow[]): Promise<void> {
   const labels = new Map<string, string | undefined>()
-  for await (const { root, name } of client.pins.list({ signal })) labels.set(`${root.toV1()}`, name)
-  for (const row of rows) row.label = labels.get(row.name.replace(/~.*/, ''))
+  const cidOf = ({ name }: RecoveryRow): string => name.replace(/~.*/, '')
+  const wanted = new Set(rows.map(cidOf))
+  for await (const { root, name } of client.pins.list({ signal }))
+    if (wanted.has(`${root.toV1()}`)) labels.set(`${root.toV1()}`, name)
+  for (const row of rows) row.label = labels.get(cidOf(row))
 }

@@ -126,11 +126,12 @@ async function warnOfUnsearched({ context, client, backup }: Job, affected: read
   if (ref !== undefined && trees.every((tree) => tree.ref === undefined))
     reporter.warn(`the name ${safe(name)} points to no state, so it may still have those files`)
   const labels = new Map(affected.map((tree) => [`${tree.root}`, titlesOf(tree).map(labelOfTitle)]))
-  const others = (await client.pins.list({ signal })).filter(
-    ({ root, name: label = '' }) => labels.get(`${root}`)?.includes(label) === false
-  )
+  const others: string[] = []
+  for (const [cid, ofStates] of labels)
+    for await (const pin of client.pins.list({ cid, signal }))
+      if (!ofStates.includes(pin.name ?? '')) others.push(pin.name ?? cid)
   if (others.length === 0) return
-  const titles = listed(others.map((pin) => pin.name ?? `${pin.root}`))
+  const titles = listed(others)
   reporter.warn(
     `these pins are no states, and keep the files: ${titles}.\n` +
       '  To remove one: cairn rm TITLE --permanent'

@@ -37,8 +37,9 @@ export function asDataLost(typed: string, client: Client, signal: AbortSignal) {
     )
       return false
     if (labels.some(isTyped)) return true
-    for await (const { name, root } of client.pins.list({ signal }))
-      if (name !== undefined && labels.includes(`${root}`) && isTyped(name.replace(/\/$/, ''))) return true
+    for (const cid of refs.flatMap(({ root }) => root ?? []))
+      for await (const { name } of client.pins.list({ cid, signal }))
+        if (name !== undefined && isTyped(name.replace(/\/$/, ''))) return true
     return false
   }
   let isFlagged: Promise<boolean> | undefined

@@ -73,15 +73,15 @@ export function countedAs(state: BackupState, states: readonly BackupState[]): B
   return simultaneous.reduce((largest, one) => (one.bytes > largest.bytes ? one : largest))
 }
 
-/** The states of each backup of one owner, by default the user, newest first. */
+/** The states of each backup of one owner, by default the user, newest first. `versionsOf` selects one. */
 export async function allBackups(
   client: Client,
   signal: AbortSignal,
-  owner?: string
+  { owner, versionsOf }: { owner?: string | undefined; versionsOf?: string } = {}
 ): Promise<Map<string, BackupState[]>> {
   const backups = new Map<string, BackupState[]>()
   const seen = new Set<string>()
-  const pins = await client.pins.list({ signal, ...omitUndefined({ owner }) })
+  const pins = await client.pins.list({ automatic: true, signal, ...omitUndefined({ owner, versionsOf }) })
   for (const [pin, name] of stateTitles(pins)) {
     const title = parseStateTitle(name)
     if (title === undefined) continue
@@ -158,7 +158,7 @@ export async function backupToRemove(
 
 /** The states of one of the user's own backups, newest first. */
 export async function statesOf(client: Client, name: string, signal: AbortSignal): Promise<BackupState[]> {
-  return (await allBackups(client, signal)).get(name) ?? []
+  return (await allBackups(client, signal, { versionsOf: name })).get(name) ?? []
 }
 
 interface NewState extends Pick<BackupState, 'root' | 'atMs' | 'replicas'> {
@@ -212,7 +212,7 @@ export async function statesToRead(
   const { owner, name } = splitOwner(typed)
   const own = await statesOf(client, typed, signal) // a backup may be named after its node
   if (owner === undefined || own.length > 0) return own
-  return readableAs(owner, (await allBackups(client, signal, owner)).get(name) ?? [])
+  return readableAs(owner, (await allBackups(client, signal, { owner, versionsOf: name })).get(name) ?? [])
 }
 
 /** Titles states as commands accept them. */

@@ -13,9 +13,8 @@ export async function warnOfReadableStates(
   ref: Ref
 ): Promise<void> {
   const states = new Map(retainedStates(ref).map(({ name, root }) => [name, root]))
-  for await (const { name = '', root } of client.pins.list({ signal })) {
-    if (name.startsWith(`${ref.name}@`)) states.set(name, root)
-  }
+  for await (const { name = '', root } of client.pins.list({ versionsOf: ref.name, signal }))
+    states.set(name, root)
   const readable: string[] = []
   for (const [title, root] of states) {
     try {

@@ -1,11 +1,12 @@
 /** Encrypted pin labels and ref names, which nodes store but cannot read. */
-import { concat, fromRefName, parseForkLabel, toRefName } from '@cairn/core'
+import { concat, fromRefName, HIDDEN_PREFIX, parseForkLabel, toRefName } from '@cairn/core'
 import { base64url } from 'multiformats/bases/base64'
 import type { CID } from 'multiformats/cid'
 import { utf8 } from '../dag/dag-pb.ts'
 import { decryptSmall, encryptSmall } from './keys.ts'
 
-export const HIDDEN_PREFIX = 'encrypted:'
+export { HIDDEN_PREFIX }
+
 /** Padding granularity in bytes. */
 const STEP_BYTES = 32
 

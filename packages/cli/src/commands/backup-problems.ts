@@ -23,9 +23,9 @@ export async function listBackups(session: Session): Promise<Listing | Error> {
     const signal = AbortSignal.any([session.signal, AbortSignal.timeout(LIST_MS)])
     const client = await session.client()
     const refs = await client.refs.list({ metadataKey: fieldKey('backupReport'), signal })
-    // A private network may have any number of pins, and no backup among them.
+    // A node of `OLDEST_RELEASE` lists all pins, of which a private network without backups may have many.
     const mayHaveStates = refs.length > 0 || !hasOneOwner((await client.node()).network)
-    return { refs, pins: mayHaveStates ? await client.pins.list({ signal }) : [] }
+    return { refs, pins: mayHaveStates ? await client.pins.list({ automatic: true, signal }) : [] }
   } catch (error) {
     return error as Error
   }

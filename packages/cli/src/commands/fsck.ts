@@ -52,8 +52,10 @@ async function withPlainNames(report: FsckReport, client: Client, signal: AbortS
   const { problems, obstacles } = report
   const texts = [...problems.map(({ name = '' }) => name), ...obstacles]
   if (!texts.some((text) => text.includes(HIDDEN_PREFIX))) return report
-  const listed = [...(await client.refs.list({ signal })), ...(await client.pins.list({ signal }))]
-  const plainNames = new Map(listed.map(({ hiddenAs, name }) => [hiddenAs, name]))
+  const words = new Set(texts.flatMap((text) => text.split(/\s+/)))
+  const plainNames = new Map<string, string | undefined>()
+  for (const list of [client.refs.list({ signal }), client.pins.list({ signal })])
+    for await (const { hiddenAs = '', name } of list) if (words.has(hiddenAs)) plainNames.set(hiddenAs, name)
   const plain = (text: string): string => text.replace(/\S+/g, (word) => plainNames.get(word) ?? word)
   return {
     ...report,

@@ -40,7 +40,7 @@ export async function lockedLines(
 
 /** Only a name records its writer. The states of a backup are found by its claim group, or in its history. */
 async function writersByRoot(client: Client, signal: AbortSignal): Promise<Map<string, string>> {
-  const refs = await client.refs.list({ trusted: true, pins: true, signal })
+  const refs = await client.refs.list({ trusted: true, pins: 'states', signal })
   const byGroup = Map.groupBy(refs, groupOfPin)
   const writers = new Map<string, string>()
   for (const ref of refs) {

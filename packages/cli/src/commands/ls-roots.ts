@@ -4,6 +4,7 @@ import { createContent, type RootRow } from '@cairn/backup'
 import { parseStateTitle } from '@cairn/blocks'
 import { KEYS_BUCKET } from '@cairn/core'
 import { duration, fitted, plural, safe, size } from '../output/format.ts'
+import { TABLE_ROWS_MAX } from '../output/output.ts'
 import type { Session } from '../session/session.ts'
 import { lockedLines } from './ls-locked.ts'
 import { isHidden } from './rm-locked.ts'
@@ -13,30 +14,53 @@ export async function listRoots(session: Session): Promise<void> {
   const { verdict, hasSharedOwner, rows, withPlainSizes } = await createContent(session).list({
     isSurveyed: !out.json
   })
-  const rootRows: RootRow[] = []
-  for await (const row of rows) {
-    // JSON lines are streamed, unless their size must be decrypted. A table needs all rows for its widths.
-    if (out.json && row.hiddenAs === undefined) out.result(row, () => '')
-    else rootRows.push(row)
-  }
-  const isLocked = (row: RootRow): boolean => hasSharedOwner && !out.json && isHidden(row)
+  if (out.json) return await printLines(out, rows, withPlainSizes)
+  const { rootRows, hasMorePins } = await firstRows(rows)
+  const isLocked = (row: RootRow): boolean => hasSharedOwner && isHidden(row)
   const readable = rootRows.filter((row) => !isLocked(row))
-  const shown = await withPlainSizes(out.json ? readable : withoutStates(readable))
-  if (out.json) {
-    for (const row of shown) out.result(row, () => '')
-    return
-  }
+  const shown = await withPlainSizes(withoutStates(readable))
   const locked = await lockedLines(await session.client(), rootRows.filter(isLocked), signal)
   const table = shown.length === 0 && locked.length > 0 ? [] : [rootsText(shown, out.columns)]
   out.result({}, () => [...table, ...locked].join('\n'))
   if (locked.length > 0) out.info(`This machine lacks their key. If they are yours: cairn key recover`)
   if (shown.length < readable.length)
     out.info(`Not shown: ${plural(readable.length - shown.length, 'backup state')}. See cairn backup ls.`)
+  if (hasMorePins) out.warn(`only ${plural(TABLE_ROWS_MAX, 'pin')} were read. To list all: cairn pin ls`)
   if (rootRows.length === 0) out.info('Nothing is stored yet. Add data: cairn put PATH')
   else if (rootRows.some(({ lost }) => lost)) out.warn('some of your data is lost. See cairn status.')
   else if (verdict !== 'healthy') {
     out.info('COPIES is the target; some copies are missing now. See cairn status.')
   }
+}
+
+/** Rows whose size must be decrypted wait for a batch, and so come later than the others. */
+async function printLines(
+  out: Session['out'],
+  rows: AsyncIterable<RootRow>,
+  withPlainSizes: (rows: readonly RootRow[]) => Promise<RootRow[]>
+): Promise<void> {
+  const encrypted: RootRow[] = []
+  const printEncrypted = async () => {
+    for (const row of await withPlainSizes(encrypted.splice(0))) out.result(row, () => '')
+  }
+  for await (const row of rows) {
+    if (row.hiddenAs === undefined) out.result(row, () => '')
+    else if (encrypted.push(row) === TABLE_ROWS_MAX) await printEncrypted()
+  }
+  await printEncrypted()
+}
+
+/** All names, and as many pins as fit one table. @param rows the names come first */
+async function firstRows(
+  rows: AsyncIterable<RootRow>
+): Promise<{ rootRows: RootRow[]; hasMorePins: boolean }> {
+  const rootRows: RootRow[] = []
+  let pins = 0
+  for await (const row of rows) {
+    if (row.kind === 'pin' && ++pins > TABLE_ROWS_MAX) return { rootRows, hasMorePins: true }
+    rootRows.push(row)
+  }
+  return { rootRows, hasMorePins: false }
 }
 
 /** One row per backup: its name or, if that was removed, its newest state. */

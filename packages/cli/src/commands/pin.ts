@@ -1,6 +1,6 @@
 /** `cairn pin`: retain content by CID, optionally for a limited time. */
 import type { Pin } from '@cairn/client'
-import { CairnError, isAutomaticPin, isRefName, omitUndefined } from '@cairn/core'
+import { CairnError, hasOneOwner, isAutomaticPin, isRefName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
 import { parseReplicas } from '../session/parse.ts'
@@ -84,7 +84,9 @@ async function* distinct(pins: AsyncIterable<Pin>): AsyncGenerator<Pin, void> {
 
 export async function listPins(session: Session): Promise<void> {
   const { out, signal } = session
-  const pins = distinct((await session.client()).pins.list({ signal }))
+  const client = await session.client()
+  const all = client.pins.list({ signal })
+  const pins = hasOneOwner((await client.node()).network) ? all : distinct(all)
   const columns = ['NAME', '>SIZE', '>BLOCKS', '>REPLICAS', '>SINCE', 'CID']
   const listed = await out.list(pins, columns, (pin) => [
     safe(pin.name ?? '-'),
@@ -103,7 +105,7 @@ async function removePin(session: Session, what: string, command: Command): Prom
   const client = await session.client()
   const root = await client.content.locate(what, { signal })
   const selection = { root, title: flags.title, all: flags.all }
-  const pins = selectedPins(await client.pins.list({ signal }), selection)
+  const pins = selectedPins(await client.pins.list({ cid: root, signal }), selection)
   if (pins.length === 0) {
     const error = noPinError(selection)
     if (!isRefName(what) || what === `${root}`) throw error

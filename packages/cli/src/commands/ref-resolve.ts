@@ -58,7 +58,9 @@ async function resolve({ refs }: Client, name: string, signal: AbortSignal) {
 
 /** A client without the encryption key sees both the name and the labels in their encrypted form. */
 async function forkPinsOf({ pins }: Client, { name }: Ref, signal: AbortSignal): Promise<Pin[]> {
-  return (await pins.list({ signal })).filter((pin) => parseForkLabel(pin.name)?.name === name)
+  return (await pins.list({ versionsOf: name, signal })).filter(
+    (pin) => parseForkLabel(pin.name)?.name === name
+  )
 }
 
 function retainedText(pin: Pin): string {

@@ -16,7 +16,8 @@ export async function checkOwner(
     const isOwn = (await client.refs.owners(signal)).includes(ref.owner)
     if (!isOwn || (await client.refs.get(ref.name, { signal })).owner !== ref.owner) throw notOwner(ref)
   } else if (pin !== undefined && !hasOneOwner((await client.node()).network)) {
-    if (!(await client.pins.list({ signal })).some(({ owner }) => owner === pin.owner)) throw notOwner(pin)
+    if (!(await client.pins.list({ cid: pin.root, signal })).some(({ owner }) => owner === pin.owner))
+      throw notOwner(pin)
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { createBackups } from '@cairn/backup'
 import { encryptedRoot, parseStateTitle } from '@cairn/blocks'
-import type { Client, Meant, Pin, TrashEntry } from '@cairn/client'
+import type { Client, Meant, TrashEntry } from '@cairn/client'
 import { CairnError, facetsOf, TRASH_LIFETIME_MS_MAX } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { plural, quoted, safe } from '../output/format.ts'
@@ -67,12 +67,10 @@ async function remove(session: Session, args: string[], command: Command): Promi
   const client = await session.client()
   const paths: ExistingPath[] = []
   const removals: Removal[] = []
-  let pins: Promise<Pin[]> | undefined
-  const allPins = () => (pins ??= Promise.resolve(client.pins.list({ signal })))
   for (const what of new Set(args)) {
     const resolved = await client.content.resolve(what, { signal })
     if (isPart(resolved, flags)) {
-      if (!(await isPinned(client, resolved, await allPins(), signal))) {
+      if (!(await isPinned(client, resolved, signal))) {
         await checkBucketOwner(client, resolved.ref, signal)
         paths.push(await existingPath(client, resolved, signal))
         continue
@@ -82,7 +80,7 @@ async function remove(session: Session, args: string[], command: Command): Promi
     const target =
       ref !== undefined && isEntireName(resolved, flags)
         ? await nameToRemove(session, client, { what, name: ref.name }, flags)
-        : await pinsToRemove(session, client, { what, resolved, pins: await allPins() }, flags)
+        : await pinsToRemove(session, client, { what, resolved }, flags)
     removals.push({ what, resolved, ...target })
   }
   for (const group of Map.groupBy(paths, ({ ref }) => `${ref.owner}/${ref.name}`).values())
@@ -111,7 +109,7 @@ async function nameToRemove(
 async function pinsToRemove(
   session: Session,
   client: Client,
-  { what, resolved, pins: allPins }: Argument & { pins: readonly Pin[] },
+  { what, resolved }: Argument,
   { title: requested, all, force }: RmFlags
 ): Promise<RootToRemove> {
   const { signal } = session
@@ -122,7 +120,7 @@ async function pinsToRemove(
     : await client.content.locate([resolved.root, ...path].join('/'), { signal })
   const retainedAs = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
   const selection = { root, title: isWhole ? (requested ?? pin?.name ?? retainedAs) : requested, all }
-  const pins = selectedPins(allPins, selection)
+  const pins = selectedPins(await client.pins.list({ cid: root, signal }), selection)
   if (pins.length === 0) {
     const retainedBy = ref?.name ?? (await nameOf(client, `${root}`, signal))
     if (retainedBy === undefined) throw noPinError(selection)
@@ -178,7 +176,6 @@ function isEntireName({ path, sequence }: Meant, { title, all = false }: Removal
 async function isPinned(
   client: Client,
   { root, path, ref }: ResolvedName,
-  pins: readonly Pin[],
   signal: AbortSignal
 ): Promise<boolean> {
   const cid = await client.content.locate([root, ...path].join('/'), { signal }).catch(async (error) => {
@@ -198,7 +195,7 @@ async function isPinned(
     await client.getBlock(root, { signal, decrypt: true })
     return undefined
   })
-  return pins.some((pin) => pin.name === undefined && cid?.equals(pin.root))
+  return cid !== undefined && (await client.pins.list({ cid, signal })).some(({ name }) => name === undefined)
 }
 
 /** The name that points to this CID, if any. */

@@ -18,7 +18,7 @@ export function addUsage(root: Command, program: Program): void {
         'references. OWN is the part that nothing else references, which removing it would free. The ' +
         'last lines show what deduplication and compression save. The figures of a busy bucket are ' +
         'approximate until its recent writes are merged. In a network of friends, it also shows the space ' +
-        'that each person offers and uses, with all copies.'
+        'that each person offers and uses, with all copies. Beyond 10,000 rows, the smallest pins share one.'
     )
     .action(act(program, usage))
 }
@@ -66,7 +66,7 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
   const columns = ['OWNER', 'NAME', 'KIND', '>ROOTS', '>BLOCKS', '>SIZE', '>OWN', '>COPIES']
   const rows = names.map((one) => [
     `…${one.owner.slice(-OWNER_CHARS)}`,
-    safe(one.trash === undefined ? one.name : `${one.trash.name} (${one.trash.id})`),
+    safe(titleOf(one)),
     one.trash !== undefined ? 'trash' : one.kind === 'ref' ? 'name' : one.kind,
     String(one.roots),
     count(one.blocks),
@@ -85,6 +85,11 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
     : []
   const summary = [...owners, ...trashLine(names), ...waiting, total, ...savings(report)]
   return [table(columns, rows), ...summary, ...peopleLines(report.people)].join('\n')
+}
+
+function titleOf({ name, trash, summed }: NameUsage): string {
+  if (summed !== undefined) return `(${name}: ${count(summed)})`
+  return trash === undefined ? name : `${trash.name} (${trash.id})`
 }
 
 function savings({ bytes, logicalBytes, stored, people }: UsageReport): string[] {

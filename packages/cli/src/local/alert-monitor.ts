@@ -44,7 +44,8 @@ async function listIncomplete(
   node: WatchedNode,
   home: string
 ): Promise<ReturnType<typeof incompleteBackups>> {
-  const backups = incompleteBackups(await node.refs.list(hasOneOwner(node.network) ? undefined : node.id))
+  const owner = hasOneOwner(node.network) ? undefined : node.id
+  const backups = incompleteBackups(await node.refs.list(owner, { pins: false }))
   const secret = await readSecret(home)
   for (const one of backups)
     one.name = fromRefName((secret && (await openName(secret, one.name))) ?? one.name)

@@ -71,6 +71,9 @@ export interface OutputOptions {
   logFile?: LogFile | undefined
 }
 
+/** A table needs all its rows for its widths, so a longer list is printed as several. */
+export const TABLE_ROWS_MAX = 10_000
+
 export function createOutput(standard: Streams, options: OutputOptions): Output {
   const { json, quiet, color, advice = (text) => text, logFile } = options
   const file = logFile?.stream as NodeJS.WriteStream | undefined
@@ -116,12 +119,17 @@ export function createOutput(standard: Streams, options: OutputOptions): Output 
     report: (value, text) => result(value, () => advice(text())),
     async list(items, titles, rowOf, optionalColumns = []) {
       const rows: (readonly string[])[] = []
+      const printTable = () =>
+        result({}, () => fitted(titles, rows.splice(0), { room: columns, spare: optionalColumns }))
+      let listed = 0
       for await (const item of items) {
-        rows.push(json ? [] : rowOf(item))
+        listed++
+        if (rows.length === TABLE_ROWS_MAX) printTable()
         if (json) result(item, () => '')
+        else rows.push(rowOf(item))
       }
-      if (!json) result({}, () => fitted(titles, rows, { room: columns, spare: optionalColumns }))
-      return rows.length
+      if (!json) printTable()
+      return listed
     },
     ...messages((text) => text),
     timed: () => (logFile === undefined ? { ...output, ...messages(withTime) } : output),

@@ -132,10 +132,12 @@ export async function digestsByCid(
     found.set(`${cid}`, digests)
   const missing = new Set(cids.map(String).filter((key) => !found.has(key)))
   let failure: { error: unknown } | undefined
-  const first: BareRoot[] = []
-  const others: BareRoot[] = []
-  for await (const pin of records.pins()) (pin.root.equals(root) ? first : others).push(pin)
-  for (const pin of [...first, ...others]) {
+  async function* inOrder(): AsyncGenerator<BareRoot> {
+    for await (const pin of records.pins()) if (pin.root.equals(root)) yield pin
+    if (missing.size === 0) return
+    for await (const pin of records.pins()) if (!pin.root.equals(root)) yield pin
+  }
+  for await (const pin of inOrder()) {
     if (missing.size === 0) break
     try {
       for await (const { cid, digests } of recordedFiles(records, pin)) {

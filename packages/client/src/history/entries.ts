@@ -2,8 +2,8 @@
 import { parseStateTitle } from '@cairn/blocks'
 import { bodyOfRecord, CairnError, isReplacedVersion, parseForkLabel, timedStates } from '@cairn/core'
 import { splitOwner } from '../names/owners.ts'
-import type { Pins } from '../names/pins.ts'
-import type { Ref, RefOptions, Refs } from '../names/ref-types.ts'
+import type { PinListOptions, Pins } from '../names/pins.ts'
+import type { Ref, Refs } from '../names/ref-types.ts'
 import { rootsKept } from '../names/retained-blocks.ts'
 import type { Pin, Signalled } from '../nodes/types.ts'
 import type { HistoryEntry } from './types.ts'
@@ -17,7 +17,7 @@ export async function historyEntries(
   const now = await refs.get(name, { ...whose, signal })
   const versionPins = new Map<string, Pin>()
   const forkPins: Pin[] = []
-  for (const pin of await visiblePins(pins, { ...whose, signal })) {
+  for (const pin of await visiblePins(pins, { ...whose, versionsOf: now.name, signal })) {
     if (parseForkLabel(pin.name)?.name === now.name) forkPins.push(pin)
     else if (parseStateTitle(pin.name)?.name === now.name || isReplacedVersion(pin, now.name))
       versionPins.set(`${pin.root}`, pin)
@@ -43,7 +43,7 @@ export async function historyEntries(
   ]
 }
 
-async function visiblePins(pins: Pick<Pins, 'list'>, options: RefOptions): Promise<Pin[]> {
+async function visiblePins(pins: Pick<Pins, 'list'>, options: PinListOptions): Promise<Pin[]> {
   try {
     return await pins.list(options)
   } catch (error) {

@@ -119,7 +119,7 @@ async function othersOf(
 ): Promise<PeerId[]> {
   if (!hasOneOwner(await networkInfo(context, signal))) return []
   const owners = await ownersByName(context, signal)
-  const refs = await list(context, { name }, signal)
+  const refs = await list(context, { name, pins: false }, signal)
   return refs.filter(({ owner }) => !owners.includes(owner)).map(({ owner }) => owner)
 }
 

@@ -21,7 +21,7 @@ export async function removePin(nodes: Nodes, root: CID, { name, all, encrypt }:
   try {
     await remove(name)
   } catch (error) {
-    const encryptedLabel = name === undefined ? undefined : await encrypt(root, name)
+    const encryptedLabel = name ? await encrypt(root, name) : undefined
     if (encryptedLabel === undefined || !CairnError.is(error, 'NOT_FOUND')) throw error
     await remove(encryptedLabel)
   }

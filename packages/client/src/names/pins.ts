@@ -1,44 +1,16 @@
-/**
- * Client API for pins: content retained until it is removed or expires. In an open network each node lists
- * only its user's pins, so all nodes of the client are asked.
- */
+/** Client API for pins: content retained until it is removed or expires. */
 import { openLabel, parseCid, sealLabel } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { CairnError, matchesPinQuery, type PinQuery } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
-import { toPin, toPins } from '../nodes/json.ts'
-import { type List, listOf } from '../nodes/list.ts'
+import { toPin } from '../nodes/json.ts'
+import { listOf } from '../nodes/list.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { Pin } from '../nodes/types.ts'
-import type { RefOptions } from './ref-types.ts'
+import { listPins } from './pin-listing.ts'
+import type { OpenedPin, PinListOptions, Pins } from './pin-types.ts'
 
-export interface PinOptions {
-  name?: string
-  /** Encrypts the pin's label. The default for encrypted content. */
-  hide?: boolean
-  replicas?: number
-  /** Lifetime, ms. 0 is unlimited. */
-  lifetimeMs?: number
-  /** Fails with NOT_FOUND instead of creating the pin. */
-  mustExist?: boolean
-  signal?: AbortSignal | undefined
-}
-
-/** A pin with its label decrypted. `hiddenAs` is the encrypted form that nodes see. */
-export type OpenedPin = Pin & { hiddenAs?: string }
-
-export interface Pins {
-  /** Lists the pins of `owner`. By default those of a private network, or else of this client's nodes. */
-  list(options?: RefOptions): List<OpenedPin>
-  /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
-  add(cid: CID | string, options?: PinOptions): Promise<Pin>
-  /**
-   * Removes a pin. Each label (`name`) is a separate pin. The default is the unlabelled pin, or else the only
-   * one.
-   * @throws NOT_FOUND, BAD_REQUEST if several labelled pins exist and neither `name` nor `all` is given
-   */
-  rm(cid: CID | string, which?: { name?: string; all?: boolean }): Promise<void>
-}
+export type * from './pin-types.ts'
 
 /** Whether the pin is that of a share link, so that its removal revokes the link. */
 export function isLinkPin({ lifetimeMs, name = '' }: Pick<Pin, 'lifetimeMs' | 'name'>): boolean {
@@ -60,10 +32,18 @@ export function createPins(
       throw error
     }
   }
-  return {
+  const pins: Pins = {
     list: (options = {}) =>
       listOf(async function* () {
-        for await (const pin of listPins(nodes, options)) yield await labels.opened(pin)
+        const query = queryOf(options)
+        for await (const stored of listPins(
+          nodes,
+          { ...query, withEncrypted: secrets.length > 0 },
+          options
+        )) {
+          const pin = await labels.opened(stored)
+          if (matchesPinQuery(pin, query)) yield pin
+        }
       }),
     async add(target, { signal, hide, ...options } = {}) {
       const root = await cidAt(target, signal)
@@ -79,8 +59,16 @@ export function createPins(
       const root = parseCid(cid)
       const { removePin } = await import('./pin-removal.ts')
       await removePin(nodes, root, { name, all, encrypt: labels.encrypt })
-    }
+    },
+    addAll: async (items, { signal } = {}) => (await import('./pin-batches.ts')).addAll(pins, items, signal),
+    rmAll: async (items, { signal } = {}) => (await import('./pin-batches.ts')).removeAll(pins, items, signal)
   }
+  return pins
+}
+
+function queryOf({ cid, name, automatic, versionsOf }: PinListOptions): PinQuery {
+  const titles = typeof name === 'string' ? [name] : name
+  return { cid: cid === undefined ? undefined : `${parseCid(cid).toV1()}`, titles, automatic, versionsOf }
 }
 
 /** Labels of encrypted trees, which only their owner reads. */
@@ -96,26 +84,4 @@ function labelsOf(secrets: readonly Uint8Array[]) {
       return secret && (await sealLabel(secret, root, name))
     }
   }
-}
-
-async function* listPins(nodes: Nodes, { owner, signal }: RefOptions): AsyncGenerator<Pin, void> {
-  const path = owner === undefined ? '/v1/pins' : `/v1/pins?${new URLSearchParams({ owner })}`
-  const seen = new Set<string>()
-  const failures: unknown[] = []
-  for (const node of nodes.ranked()) {
-    const reply = await nodes.json(node, { path, signal }).catch((error) => {
-      if (!CairnError.is(error, 'UNREACHABLE')) throw error
-      nodes.avoid(node)
-      failures.push(error)
-      return { pins: [] }
-    })
-    for (const pin of toPins(reply)) {
-      const key = `${pin.root} ${pin.upload} ${pin.name ?? ''}`
-      if (seen.has(key)) continue
-      seen.add(key)
-      yield pin
-    }
-    if ((reply as { all?: boolean }).all === true) return
-  }
-  if (failures.length === nodes.all.length) throw failures[0]
 }

@@ -25,6 +25,7 @@ import {
 import { CID } from 'multiformats/cid'
 import { toNodeInfo } from '../nodes/json.ts'
 import { askAny, type NodeAt, type Nodes } from '../nodes/nodes.ts'
+import { pagesOf } from '../nodes/pages.ts'
 import type { Signalled } from '../nodes/types.ts'
 import { type NetworkName, type RefKey, type RefRank, verifies } from './keys.ts'
 import type { Ref, RefReceiptInfo, RefState } from './ref-types.ts'
@@ -244,16 +245,21 @@ async function stateOf(json: Json, ref: NetworkName): Promise<RefState> {
 /** Lists and verifies the refs that the nodes carry, optionally of one owner or name. */
 export async function list(
   context: RefContext,
-  filter: { owner?: PeerId | undefined; name?: string; metadataKey?: string | undefined },
+  filter: {
+    owner?: PeerId | undefined
+    name?: string
+    metadataKey?: string | undefined
+    pins: boolean | 'states'
+  },
   signal: AbortSignal | undefined
 ): Promise<Ref[]> {
   const network = await networkOf(context, signal)
-  const { owner, name, metadataKey } = filter
+  const { owner, name, metadataKey, pins } = filter
   const query = new URLSearchParams(READS_DELTAS)
   if (owner !== undefined) query.set('owner', owner)
   if (name !== undefined) query.set('name', name)
   if (metadataKey !== undefined) query.set('metadataKey', metadataKey)
-  const path = `/v1/refs?${query}`
+  if (pins !== true) query.set('pins', pins || 'none')
   const matches = (ref: Ref): boolean =>
     (owner === undefined || ref.owner === owner) &&
     (name === undefined || toRefName(ref.name) === name) &&
@@ -262,10 +268,12 @@ export async function list(
     return refOf(await parseSigned((crypto) => readRef(fromHex(String(one.record)), network, crypto)), one)
   }
   const all = await askAny(context.nodes, async (node) => {
-    const { refs } = (await context.nodes.json(node, { path, signal })) as { refs: Json[] }
-    return verifyReply(node, () => Promise.all(refs.map(refOfOne)))
+    const verified: Ref[][] = []
+    for await (const page of pagesOf('refs', query, (path) => context.nodes.json(node, { path, signal })))
+      verified.push(await verifyReply(node, () => Promise.all((page as { refs: Json[] }).refs.map(refOfOne))))
+    return verified.flat()
   })
-  return all.filter(matches)
+  return all.filter(matches).sort((a, b) => (a.name === b.name ? 0 : a.name < b.name ? -1 : 1))
 }
 
 export function staleNodeError(node: NodeAt, name: string): CairnError {

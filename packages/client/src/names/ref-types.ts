@@ -65,8 +65,8 @@ export interface RefListOptions extends RefOptions {
   all?: boolean
   /** Every owner of a private network. Elsewhere this client's key, the first node and its siblings. */
   trusted?: boolean
-  /** Adds the refs that store pins. */
-  pins?: boolean
+  /** Adds the refs that store pins, or at least those of backup states. */
+  pins?: boolean | 'states'
   name?: string
   /** Only the names with this metadata key. */
   metadataKey?: string

@@ -66,7 +66,7 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): UploadRefs {
 
 async function listRefs(context: RefContext, options: RefListOptions): Promise<Ref[]> {
   const { pins = false, name, metadataKey, signal } = options
-  const filter = { metadataKey, ...(name === undefined ? {} : { name: toRefName(name) }) }
+  const filter = { metadataKey, pins, ...(name === undefined ? {} : { name: toRefName(name) }) }
   const owners = await ownersToList(context, options)
   // Strangers may have any number of names, so those are not even fetched.
   const isNamed = (options.owner ?? context.key) !== undefined

@@ -8,8 +8,8 @@ import type { Ref, Refs, Replaced, UploadRefs } from './ref-types.ts'
 import type { ReplacedCounts, Replacement, RetentionDependencies } from './replaced-pin.ts'
 
 /**
- * Cache lifetime of the pin listing, ms, so that not every update lists all pins. Versions that other clients
- * pin meanwhile are not counted, and are retained in addition.
+ * Cache lifetime of the pin listing, ms, so that not every update lists the automatic pins. Versions that
+ * other clients pin meanwhile are not counted, and are retained in addition.
  */
 const REFRESH_MS = 60_000
 
@@ -21,7 +21,7 @@ export function replacedCounts(
   let untilMs = 0
   const refresh = async (signal: AbortSignal | undefined): Promise<Map<string, number>> => {
     const found = new Map<string, number>()
-    for await (const pin of list({ signal })) {
+    for await (const pin of list({ automatic: true, signal })) {
       const name = replacedVersionName(pin)
       if (name !== undefined) found.set(name, (found.get(name) ?? 0) + 1)
     }

@@ -2,7 +2,7 @@
  * Resolution of user input such as `photos/2024` to a name, or else to a pin's label. A label may
  * contain slashes, like the path after it: an exact match wins, and otherwise the shortest existing prefix.
  */
-import { longTitleOf, stateTitles } from '@cairn/blocks'
+import { labelOfTitle, longTitleOf, stateTitles } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../nodes/types.ts'
@@ -73,10 +73,16 @@ async function findByLabel(
 ): Promise<Meant | undefined> {
   const { name: target, ...whose } = splitOwner(argument)
   const typed = segmentsOf(target.normalize('NFC'))
+  const prefixes = typed.map((_, last) => typed.slice(0, last + 1).join('/'))
+  const candidates = await pins.list({
+    ...whose,
+    name: [...new Set(prefixes.flatMap((title) => [title, labelOfTitle(title)]))],
+    signal
+  })
   // Segment count of the best title so far; 0 for an exact match of the whole input.
   let best = Number.POSITIVE_INFINITY
   let found: Pin[] = []
-  for (const [text, pin] of titledPins(await pins.list({ ...whose, signal }))) {
+  for (const [text, pin] of titledPins(candidates)) {
     const title = segmentsOf(text.normalize('NFC'))
     const rank = title.length === typed.length ? 0 : title.length
     if (title.length === 0 || rank > best || title.some((segment, i) => segment !== typed[i])) continue

@@ -1,6 +1,6 @@
 /**
- * The version that a node gossips, such as `1.2.3+f4`: its number, and then build metadata. It decides which
- * peers are refused, and whether a node can compare fingerprint sums.
+ * The version that a node gossips, such as `1.2.3+kf4`: its number, and then build metadata. It decides which
+ * peers are refused, and whether a node can compare fingerprint sums and list refs by key.
  */
 
 /**
@@ -11,11 +11,13 @@ export const OLDEST_RELEASE = '0.6.0'
 
 /** The letter by which a node announces that it can compute fingerprint sums. */
 const SUMS = 'f'
+/** The letter of a node that answers `ref-list-keys`, which those of `OLDEST_RELEASE` do not. */
+const KEYS = 'k'
 /** A node of `OLDEST_RELEASE` refuses a peer whose version does not end in this protocol level. */
 const LEVEL = 4
 
 export function versionToGossip(release: string, { hasSums }: { hasSums: boolean }): string {
-  return `${release}+${hasSums ? SUMS : ''}${LEVEL}`
+  return `${release}+${KEYS}${hasSums ? SUMS : ''}${LEVEL}`
 }
 
 /** A gossiped version as it is shown to users. */
@@ -25,6 +27,10 @@ export function releaseOf(version: string): string {
 
 export function hasFingerprintSums(version: string): boolean {
   return version.split('+')[1]?.includes(SUMS) === true
+}
+
+export function listsByKey(version: string): boolean {
+  return version.split('+')[1]?.includes(KEYS) === true
 }
 
 /** Whether a version is of `OLDEST_RELEASE` or later. A malformed one is not. */

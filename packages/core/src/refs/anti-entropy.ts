@@ -15,6 +15,7 @@ import {
   onComparisonMessage,
   startComparison
 } from './comparison.ts'
+import { createKeyIndex } from './key-index.ts'
 import { type ListAction, type ListContext, type Listings, listingsTick, onListed } from './listing.ts'
 import { createListingIndex } from './listing-index.ts'
 import type { RefMessage } from './messages.ts'
@@ -67,6 +68,7 @@ export function createAntiEntropy(nowMs: number): AntiEntropy {
     nextPeer: 0,
     nextToken: 1,
     index: createListingIndex(),
+    keyIndex: createKeyIndex(),
     misplaced: createRefWorklist(),
     ...none
   }

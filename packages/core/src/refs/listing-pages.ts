@@ -1,4 +1,5 @@
 /** The pages with which a node answers the listing of another (`listing.ts`). */
+import { idsWithKeys, type KeyIndex, positionAfter } from './key-index.ts'
 import { idsOf, isMostlyRemoved, type ListingIndex, pendingOf } from './listing-index.ts'
 import {
   ACCEPTS_KNOWN,
@@ -19,7 +20,7 @@ const LISTED_MAX = 512
 type Page = RefMessage & { type: 'ref-listed' }
 
 export function listPage(
-  { index }: { index: ListingIndex },
+  { index, keyIndex }: { index: ListingIndex; keyIndex: KeyIndex },
   table: RefTable,
   { isExpired }: { isExpired(known: KnownRef): boolean },
   request: ListRequest
@@ -39,8 +40,12 @@ export function listPage(
     [...bestOf(entry).filter(isNew), pendingOf(entry)].filter((known) => known !== undefined)
   // Up to as many removals as names cost at most twice the bytes, and save a round trip. A requester that
   // names its records seldom needs that.
-  const omits = hasFlag(token, CURRENT_ONLY) && (hashes.size > 0 || isMostlyRemoved(index, table, owner))
-  const own = idsAfter(idsOf(index, table, owner, omits ? 'current' : 'all'), after)
+  const isByKey = request.type === 'ref-list-keys'
+  const omits =
+    isByKey || (hasFlag(token, CURRENT_ONLY) && (hashes.size > 0 || isMostlyRemoved(index, table, owner)))
+  const own = isByKey
+    ? idsWithKeys(keyIndex, table, request)
+    : idsAfter(idsOf(index, table, owner, omits ? 'current' : 'all'), after)
   const ids = merged(own, [...hashes.keys()].filter((id) => id > after).sort())
   const flags = (omits ? REMOVALS_OMITTED : 0) + (hasFlag(token, CURRENT_ONLY) ? ACCEPTS_KNOWN : 0)
   return fillPage(table, token + flags, ids, listedOf)
@@ -57,15 +62,8 @@ function* merged(first: Iterable<string>, second: readonly string[]): Generator<
   yield* second.slice(at)
 }
 
-/** The sorted ids after a cursor, which is found by bisection. */
 function* idsAfter(ids: readonly string[], after: string): Generator<string> {
-  let low = 0
-  for (let high = ids.length; low < high;) {
-    const middle = (low + high) >> 1
-    if ((ids[middle] as string) > after) high = middle
-    else low = middle + 1
-  }
-  while (low < ids.length) yield ids[low++] as string
+  for (let at = positionAfter(ids, after); at < ids.length; at++) yield ids[at] as string
 }
 
 /** `next` is the last id that the page covers, if others remain. */

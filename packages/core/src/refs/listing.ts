@@ -8,12 +8,16 @@
  *
  * An owner has its own records, and a backup lists them a dozen times. So a request names those that the
  * requester has, and the answers repeat none of them.
+ *
+ * A *selection* lists only the refs with certain keys, or one page of them. Pages are ranges of ids, so each
+ * node is asked for no more than its part of the range.
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
 import { DATA_LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
+import { idsWithKeys, type KeyIndex } from './key-index.ts'
 import { idsOf, type ListingIndex, pendingOf } from './listing-index.ts'
 import {
   CURRENT_ONLY,
@@ -58,7 +62,19 @@ export type ListAction =
       silent: PeerId[]
       responders: PeerId[]
       pending: Named[]
+      /** The last id that a page covers, if more may follow. */
+      next: string | undefined
     }
+
+/** The result may also have records without the keys, and lack pending names. */
+export interface RefSelection {
+  /** Selects the refs that have any of these (`rules/listing-keys.ts`). */
+  readonly keys: readonly string[]
+  /** The `next` of the previous page. */
+  readonly after?: string | undefined
+  /** Maximum records of the page. */
+  readonly limit?: number | undefined
+}
 
 type Named = Pick<RefRecord, 'id' | 'owner' | 'name'>
 
@@ -76,6 +92,9 @@ interface Listing {
   readonly self: PeerId
   readonly owner: PeerId | undefined
   readonly currentOnly: boolean
+  readonly selection: RefSelection | undefined
+  /** The last id of a full page, once the first phase has ended. */
+  lastId: string | undefined
   readonly records: Map<string, ListedRef & Omit<Listed, 'id' | 'owner'>>
   /** The local records that a request names, by id. */
   readonly known: Map<string, string>
@@ -98,6 +117,7 @@ interface Listing {
 export interface Listings {
   nextToken: number
   readonly index: ListingIndex
+  readonly keyIndex: KeyIndex
   readonly listings: Map<number, Listing>
   /** Listed records that were verified as committed, by hash. The oldest is evicted first. */
   readonly verified: Map<string, Listed>
@@ -114,6 +134,8 @@ export interface ListContext {
   eligibility(): Eligibility
   /** Whether peers limit the rate of requests for pages. */
   limitsPages?: boolean
+  /** A peer of `OLDEST_RELEASE` cannot, and is asked for all its refs in the range of a selection. */
+  listsByKey?(peer: PeerId): boolean
 }
 
 /** Asks every online node for the refs of one owner, or of all owners. */
@@ -124,8 +146,9 @@ export function startListing(
   {
     request,
     owner,
-    currentOnly = false
-  }: { request: number; owner: PeerId | undefined; currentOnly?: boolean }
+    currentOnly = false,
+    selection
+  }: { request: number; owner: PeerId | undefined; currentOnly?: boolean; selection?: RefSelection }
 ): ListAction[] {
   const others = onlineMembers(context.holders).filter((peer) => peer !== table.self)
   const listing: Listing = {
@@ -133,6 +156,8 @@ export function startListing(
     startedMs: context.nowMs,
     owner,
     currentOnly,
+    selection,
+    lastId: undefined,
     records: new Map(),
     known: new Map(),
     waiting: new Map(),
@@ -146,19 +171,27 @@ export function startListing(
     omitting: new Map(),
     toCheck: undefined
   }
-  for (const id of idsOf(state.index, table, owner, currentOnly ? 'current' : 'all')) {
+  const ids =
+    selection === undefined
+      ? idsOf(state.index, table, owner, currentOnly ? 'current' : 'all')
+      : idsWithKeys(state.keyIndex, table, { ...selection, owner })
+  for (const id of ids) {
+    if (listing.records.size === selection?.limit) break
     const { entry } = table.stored.get(id) as LocalRef
     const rival = pendingOf(entry)
     if (rival !== undefined) addPending(listing, rival.record)
     addLocal(listing, context, entry.best)
   }
-  if (listing.silent.length === others.length) return [listingResult(listing, context)]
+  if (listing.silent.length === others.length) {
+    cutToPage(listing)
+    return [listingResult(listing, context)]
+  }
   if (currentOnly && listing.records.size > 0 && listing.records.size <= REF_PAGE) {
     for (const [id, { record }] of listing.records) listing.known.set(id, shortHashOf(record as RefRecord))
   }
   const token = state.nextToken++
   state.listings.set(token, listing)
-  return others.map((to) => requestPage(listing, context, to, { token, after: undefined }))
+  return others.map((to) => requestPage(listing, context, to, { token, after: selection?.after }))
 }
 
 function listedOf({ id, owner, epoch, sequence, root }: RefRecord): Listed {
@@ -172,9 +205,10 @@ function addLocal(listing: Listing, { isExpired }: ListContext, best: KnownRef |
   addListed(listing, { ...listedOf(record), bytes: record.bytes, record })
 }
 
-function addListed({ owner, records }: Listing, listed: Listed & ListedRef): void {
+function addListed({ owner, records, selection, lastId }: Listing, listed: Listed & ListedRef): void {
   if (owner !== undefined && listed.owner !== owner) return
   const { id, epoch, sequence, isRemoval, bytes, record } = listed
+  if (id <= (selection?.after ?? '') || id > (lastId ?? id)) return
   const known = records.get(id)
   if (known !== undefined && (epoch - known.epoch || sequence - known.sequence) <= 0) return
   records.set(id, { epoch, sequence, isRemoval, bytes, record })
@@ -184,8 +218,23 @@ function addPending(listing: Listing, { id, owner, name }: Named): void {
   if (listing.owner === undefined || listing.owner === owner) listing.pending.set(id, { id, owner, name })
 }
 
+/** Whether the records up to this id fill the page, so that no later ones are needed. */
+function isPageFull({ records, selection }: Listing, throughId: string): boolean {
+  const limit = selection?.limit
+  return limit !== undefined && [...records.keys()].filter((id) => id <= throughId).length >= limit
+}
+
+/** Every node has reported its refs up to the last id that remains, unless it is silent. */
+function cutToPage(listing: Listing): void {
+  const { records, selection } = listing
+  if (selection?.limit === undefined) return
+  const ids = [...records.keys()].sort()
+  listing.lastId = ids[selection.limit - 1]
+  for (const id of ids.slice(selection.limit)) records.delete(id)
+}
+
 function listingResult(listing: Listing, context: ListContext): ListAction {
-  const { request, self, records, responders, silent, abstained, pending } = listing
+  const { request, self, records, responders, silent, abstained, pending, lastId } = listing
   if (context.eligibility() !== 'counts') abstained.add(self)
   return {
     type: 'refs-listed',
@@ -193,13 +242,14 @@ function listingResult(listing: Listing, context: ListContext): ListAction {
     records: [...records.values()],
     silent,
     responders: responders.filter((peer) => !abstained.has(peer)),
-    pending: [...pending.values()]
+    pending: [...pending.values()],
+    next: lastId
   }
 }
 
 function requestPage(
-  { owner, currentOnly, known, waiting, toCheck }: Listing,
-  { nowMs, slackMs = 0 }: ListContext,
+  { owner, currentOnly, selection, known, waiting, toCheck }: Listing,
+  { nowMs, slackMs = 0, listsByKey }: ListContext,
   to: PeerId,
   { token, after }: { token: number; after: string | undefined }
 ): ListAction {
@@ -207,8 +257,12 @@ function requestPage(
   const ids = toCheck?.get(to)?.slice(0, REF_PAGE)
   if (ids !== undefined) return { type: 'send', to, message: { type: 'ref-list-removals', token, ids } }
   const request = { token: currentOnly ? token + CURRENT_ONLY : token, owner, after }
-  if (known.size === 0) return { type: 'send', to, message: { type: 'ref-list', ...request } }
   const items = [...known].flatMap(([id, digest]) => (id > (after ?? '') ? { id, digest } : []))
+  if (selection !== undefined && listsByKey?.(to) === true) {
+    const keys = [...selection.keys]
+    return { type: 'send', to, message: { type: 'ref-list-keys', ...request, known: items, keys } }
+  }
+  if (known.size === 0) return { type: 'send', to, message: { type: 'ref-list', ...request } }
   return { type: 'send', to, message: { type: 'ref-list-others', ...request, known: items } }
 }
 
@@ -233,6 +287,7 @@ function endPhase(state: Listings, table: RefTable, context: ListContext, token:
   const listing = state.listings.get(token) as Listing
   state.listings.delete(token)
   if (listing.toCheck !== undefined) return [listingResult(listing, context)]
+  cutToPage(listing)
   listing.toCheck = new Map()
   const omitting = [...listing.omitting].filter(([peer]) => !listing.silent.includes(peer))
   const current = omitting.length === 0 ? [] : idsToCheck(state, table, listing)
@@ -250,8 +305,9 @@ function endPhase(state: Listings, table: RefTable, context: ListContext, token:
 }
 
 /** The names that seem current. Those with a local fork need a record even if the local one has expired. */
-function idsToCheck({ index }: Listings, table: RefTable, { owner, records }: Listing): string[] {
+function idsToCheck({ index }: Listings, table: RefTable, { owner, records, selection }: Listing): string[] {
   const ids = [...records].flatMap(([id, { isRemoval }]) => (isRemoval ? [] : id))
+  if (selection !== undefined) return ids.sort()
   const forked = idsOf(index, table, owner, 'current').filter(
     (id) => !records.has(id) && table.stored.get(id)?.entry.forks.length
   )
@@ -292,8 +348,10 @@ export function onListed(
 }
 
 /** The cursor of a node's next page. Undefined after its last. */
-function advance({ toCheck }: Listing, from: PeerId, next: string | undefined): string | undefined {
-  if (toCheck === undefined || next === undefined) return next
+function advance(listing: Listing, from: PeerId, next: string | undefined): string | undefined {
+  const { toCheck } = listing
+  if (next === undefined) return undefined
+  if (toCheck === undefined) return isPageFull(listing, next) ? undefined : next
   const left = (toCheck.get(from) ?? []).filter((id) => id > next)
   toCheck.set(from, left)
   return left.length === 0 ? undefined : next
@@ -310,9 +368,9 @@ function addReported(
   const { sha256 } = table.crypto
   const hash = toHex(sha256(known.record))
   if (listing.seen.has(hash)) return listing.seen.get(hash)
-  // This node may have a removal that outranks the record, or is the record.
+  // This node may have a removal, or a record without the keys, that outranks the record or is the record.
   const local = table.stored.get(claimedRefId(known.record, sha256))?.entry.best
-  if (local?.record.root === undefined) addLocal(listing, context, local)
+  if (local?.record.root === undefined || listing.selection !== undefined) addLocal(listing, context, local)
   if (listing.seen.has(hash)) return listing.seen.get(hash)
   const listed = state.verified.get(hash) ?? verifyListed(state, table, listing, { records: [known] })
   if (listed === undefined) return undefined

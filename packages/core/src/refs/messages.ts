@@ -18,6 +18,7 @@ import {
 import { SHA256_BYTES, SIGNATURE_BYTES } from '../base/crypto.ts'
 import { DIRECTORY_MESSAGES } from './directory-messages.ts'
 import { ENTRY_BYTES_MAX, RIVALS_MAX, refEntryCodec } from './rules/entry.ts'
+import { LISTING_KEY_BYTES_MAX, LISTING_KEYS_MAX } from './rules/listing-keys.ts'
 import { refReceiptBytes } from './rules/receipt.ts'
 import { PREDECESSORS_MAX, REF_BYTES_MAX } from './rules/record.ts'
 import { counterCodec, historyCodec, signedCounterCodec } from './rules/rollback-detection.ts'
@@ -89,6 +90,12 @@ export const REF_MESSAGES = {
    * has any other record of those refs, even a removal.
    */
   'ref-list-others': tagged(119, { ...LIST_REQUEST, known: items }),
+  /** Like `ref-list-others`, but only for the refs that have any of these keys (`rules/listing-keys.ts`). */
+  'ref-list-keys': tagged(122, {
+    ...LIST_REQUEST,
+    known: items,
+    keys: list(text(LISTING_KEY_BYTES_MAX), LISTING_KEYS_MAX)
+  }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-expiry-poll': tagged(95, { token: varint, id, hash: id }),
   'ref-expiry-vote': tagged(96, { token: varint })
@@ -96,7 +103,9 @@ export const REF_MESSAGES = {
 }
 
 export type RefMessage = Tagged<typeof REF_MESSAGES>
-export type ListRequest = RefMessage & { type: 'ref-list' | 'ref-list-others' | 'ref-list-removals' }
+export type ListRequest = RefMessage & {
+  type: 'ref-list' | 'ref-list-others' | 'ref-list-keys' | 'ref-list-removals'
+}
 
 /** The start of a record's hash, as `ref-list-others` has it. */
 export const shortHashOf = ({ hash }: { hash: string }): string => hash.slice(0, 2 * DIGEST_BYTES)

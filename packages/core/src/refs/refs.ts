@@ -226,7 +226,15 @@ export function onRefMessage(
 function withLoopback(refs: Refs, context: RefContext): LoopbackContext {
   const loopback: LoopbackContext = {
     ...context,
-    receive: (from, message) => receive(refs, loopback, from, message)
+    receive(from, message) {
+      try {
+        return receive(refs, loopback, from, message)
+      } catch (error) {
+        // A full node answers itself as it answers its peers: not at all. The request then fails.
+        if (CairnError.is(error, 'FULL')) return []
+        throw error
+      }
+    }
   }
   return loopback
 }
@@ -260,6 +268,7 @@ function receive(refs: Refs, context: LoopbackContext, from: PeerId, message: Re
       return onQuery(refs, context, from, message)
     case 'ref-list':
     case 'ref-list-others':
+    case 'ref-list-keys':
     case 'ref-list-removals': {
       const isExpired = isCatchUpToken(message.token)
         ? () => false

@@ -13,6 +13,7 @@ import type { ForksClaimed } from './fork-claims.ts'
 import type { Friends } from './friends.ts'
 import type { RefCollected } from './gc.ts'
 import type { RefGc, RefGcAction } from './gc-state.ts'
+import type { RefSelection } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
 import { isListed } from './rules/directory.ts'
@@ -49,7 +50,13 @@ export type RefEvent =
   | { type: 'ref-propose'; request: number; record: RefRecord }
   /** Lists the refs that any node stores, of one owner or of all. */
   /** With `currentOnly`, the result may lack the records of removed names. */
-  | { type: 'ref-list'; request: number; owner: PeerId | undefined; currentOnly?: boolean }
+  | {
+      type: 'ref-list'
+      request: number
+      owner: PeerId | undefined
+      currentOnly?: boolean
+      selection?: RefSelection
+    }
   /** The state of a `persist-ref` or `persist-boot` is on disk, or could not be written. */
   | { type: 'ref-persisted'; token: number; atMs: number; failed?: string }
   /** The work of a `collect-ref` is done, or failed. */
@@ -173,6 +180,7 @@ export interface RefContext {
   nowMs: number
   /** Whether gossip has a node as online. `holders` lacks one that has no seat in a public network. */
   isAlive?(peer: PeerId): boolean
+  listsByKey?(peer: PeerId): boolean
   /** What to add to timeouts because the nodes are far apart. */
   slackMs?: number
   /** This node has no work (`../membership/idle.ts`). */

@@ -1,11 +1,12 @@
 /** Listings of the current names, beside the removals that accumulate for good. */
-import type { PeerId, RefRecord } from '@cairn/core'
+import { encodeFields, LISTING_KEYS, type PeerId, type RefRecord, type RefSelection } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { createAntiEntropy } from '../../src/refs/anti-entropy.ts'
 import { type ListAction, listingsTick, onListed, startListing } from '../../src/refs/listing.ts'
 import { listPage } from '../../src/refs/listing-pages.ts'
 import { REF_PAGE } from '../../src/refs/messages.ts'
+import { metadataEntries } from '../../src/refs/rules/metadata.ts'
 import { applyRecords, createRefTable, dropRef, ensureRef } from '../../src/refs/table.ts'
 import { encodeMessage } from '../../src/wire.ts'
 import { holdersOf, peer } from '../support/data.ts'
@@ -15,6 +16,8 @@ const holders = holdersOf(3)
 const named = (name: string) => record([], { name })
 const removalOf = (one: RefRecord) => record([one], { name: one.name, root: undefined })
 const many = (prefix: string, length: number) => Array.from({ length }, (_, i) => named(`${prefix}${i}`))
+const pinMetadata = (title: string) => metadataEntries(encodeFields({ pin: true, title }))
+const titled = (title: string) => record([], { name: title.replace(' ', '-'), metadata: pinMetadata(title) })
 const OLD_REMOVALS = many('old', 20).map(removalOf)
 
 /** Counts the refs that are read from it. */
@@ -41,16 +44,28 @@ function member(n: number, records: readonly RefRecord[]) {
   const learn = (one: RefRecord) =>
     applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b')])
   for (const one of records) learn(one)
-  return { table, state: createAntiEntropy(0), learn, ignores: '' }
+  return { table, state: createAntiEntropy(0), learn, ignores: '', listsByKey: true }
 }
 type Member = ReturnType<typeof member>
 
 /** Lists on the first member. Returns the hashes of the records, and what that has cost. */
-function list(members: readonly Member[], currentOnly = true) {
+function list(members: readonly Member[], currentOnly = true, selection?: RefSelection) {
   const { state, table } = members[0] as Member
-  const context = { holders, nowMs: 0, eligibility: () => 'counts' as const, isExpired: () => false }
+  const listsByKey = (id: PeerId) => members.some((one) => one.table.self === id && one.listsByKey)
+  const context = {
+    holders,
+    nowMs: 0,
+    eligibility: () => 'counts' as const,
+    isExpired: () => false,
+    listsByKey
+  }
   for (const one of members) one.table.stored.reads = 0
-  const actions: ListAction[] = startListing(state, table, context, { request: 1, owner: OWNER, currentOnly })
+  const actions: ListAction[] = startListing(state, table, context, {
+    request: 1,
+    owner: OWNER,
+    currentOnly,
+    ...(selection && { selection })
+  })
   let bytes = 0
   for (;;) {
     const action = actions.shift()
@@ -68,7 +83,12 @@ function list(members: readonly Member[], currentOnly = true) {
     const other = members.find((one) => one.table.self === to)
     if (other === undefined || other.ignores === message.type) continue
     const { type } = message
-    assert.ok(type === 'ref-list' || type === 'ref-list-others' || type === 'ref-list-removals')
+    assert.ok(
+      type === 'ref-list' ||
+        type === 'ref-list-others' ||
+        (type === 'ref-list-keys' && other.listsByKey) ||
+        type === 'ref-list-removals'
+    )
     const page = listPage(other.state, other.table, context, message)
     bytes += encodeMessage(message).length + encodeMessage(page).length
     actions.push(...onListed(state, table, context, to, page))
@@ -147,6 +167,63 @@ listing('a name that is created again is listed, and one that was handed over is
   members[1]!.learn(again)
   dropRef(members[1]!.table, other.id)
   assert.equal([again, other].map(list(members).has), [true, false])
+})
+
+const PINS = Array.from({ length: 400 }, (_, i) => titled(`title ${i}`))
+
+listing('pages cover each record once, wherever it is, also beside a node that cannot select', () => {
+  const removed = PINS.slice(0, 40)
+  for (const listsByKey of [true, false]) {
+    const members = [0, 1, 2].map((n) => {
+      const held = [...PINS, ...removed.map(removalOf)].filter((_, i) => i % 3 === n)
+      return { ...member(n, held), listsByKey: listsByKey || n !== 1 }
+    })
+    const pages = [list(members, true, { keys: [LISTING_KEYS.pins], limit: 70 })]
+    for (let after = pages[0]?.next; after !== undefined; after = pages.at(-1)?.next)
+      pages.push(list(members, true, { keys: [LISTING_KEYS.pins], limit: 70, after }))
+    assert.ok(pages.every(({ records }) => records.length <= 70))
+    const counts = PINS.map((pin) => pages.filter(({ has }) => has(pin)).length)
+    assert.equal(
+      counts,
+      PINS.map((pin) => (removed.includes(pin) ? 0 : 1))
+    )
+  }
+})
+
+listing('the cost of a lookup and of a page does not grow with the number of pins', () => {
+  const costOf = (count: number, selection: RefSelection) => {
+    const members = [0, 1, 2].map((n) => member(n, PINS.slice(0, count)))
+    list(members, true, selection) // builds the indexes
+    return list(members, true, selection)
+  }
+  const lookup = { keys: [LISTING_KEYS.titled('title 7/')] }
+  const [few, all] = [costOf(40, lookup), costOf(400, lookup)]
+  assert.ok(all.has(PINS[7] as RefRecord))
+  assert.equal([all.records.length, all.bytes, all.reads], [1, few.bytes, few.reads])
+  const page = { keys: [LISTING_KEYS.pins], limit: 10 }
+  assert.is(costOf(400, page).reads, costOf(300, page).reads)
+})
+
+listing('a lookup gets no record that a later one without its key has replaced, wherever each is', () => {
+  const before = titled('before')
+  const after = record([before], { name: before.name, metadata: pinMetadata('after') })
+  const versions = [[], [before], [before, after]]
+  for (let i = 0; i < 3 ** 3; i++) {
+    const held = [1, 3, 9].map((place) => Math.floor(i / place) % 3)
+    const members = held.map((version, n) => member(n, versions[version]!))
+    const result = list(members, true, { keys: [LISTING_KEYS.titled('before')] })
+    assert.is(result.has(before), held.includes(1) && !held.includes(2), `${held}`)
+  }
+})
+
+listing('the index of keys follows additions, removals and handovers', () => {
+  const members = [0, 1, 2].map((n) => member(n, n === 0 ? PINS.slice(0, 3) : []))
+  const listed = () => PINS.slice(0, 4).map(list(members, true, { keys: [LISTING_KEYS.pins] }).has)
+  assert.equal(listed(), [true, true, true, false])
+  members[0]!.learn(removalOf(PINS[0]!))
+  dropRef(members[0]!.table, PINS[1]!.id)
+  members[0]!.learn(PINS[3]!)
+  assert.equal(listed(), [false, false, true, true])
 })
 
 listing.run()

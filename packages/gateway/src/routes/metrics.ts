@@ -5,7 +5,7 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { type ELDHistogram, monitorEventLoopDelay } from 'node:perf_hooks'
-import { CairnError, hasOneOwner, recordType } from '@cairn/core'
+import { CairnError, hasOneOwner } from '@cairn/core'
 import type { CairnNode, Counters, Mirror, NodeStatus, PeerInfo, RefRecordView, Verdict } from '@cairn/node'
 import { type Durations, observe } from '../http/histogram.ts'
 import type { TlsCertificate } from '../http/tls.ts'
@@ -86,8 +86,7 @@ function cachedNames(node: CairnNode): () => Promise<RefRecordView[] | undefined
     const startedMs = performance.now()
     if (cached !== undefined && startedMs < cached.untilMs) return cached.refs
     try {
-      const all = await node.refs.list(hasOneOwner(node.network) ? undefined : node.id)
-      const refs = all.filter((ref) => recordType(ref) !== 'pin')
+      const refs = await node.refs.list(hasOneOwner(node.network) ? undefined : node.id, { pins: false })
       cached = { refs, untilMs: startedMs + REUSE_FACTOR * (performance.now() - startedMs) }
       return refs
     } catch (error) {

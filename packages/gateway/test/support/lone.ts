@@ -176,6 +176,7 @@ export function loneNode({
     seal: (bytes) => bytes,
     unseal: (bytes) => bytes,
     pins: async () => [...pins.values()],
+    pinPage: async () => ({ pins: [...pins.values()], next: undefined }),
     refs: {
       get: async () => undefined,
       set: async () => Promise.reject(new CairnError('TOO_FEW_REPLICAS', 'a node of one has no voters')),
@@ -184,6 +185,7 @@ export function loneNode({
       checkCopies: async () => ({ replicas: 1, isMissing: false }),
       lossToken: async () => undefined,
       list: async () => [],
+      page: async () => ({ refs: [], next: undefined }),
       carried: () => 0
     },
     buckets: {

@@ -29,7 +29,15 @@ import type {
 } from '@cairn/blocks'
 import type { ClockProblem, CopyCount, QuotaCheck } from '@cairn/blocks/api'
 import type { Client, Expulsion, InviteLimits, Revocation, RevocationOptions } from '@cairn/client'
-import type { CairnError, OwnerQuota, PeerId, SeatProspect, SeatRules } from '@cairn/core'
+import type {
+  CairnError,
+  OwnerQuota,
+  PeerId,
+  PinQuery,
+  RefSelection,
+  SeatProspect,
+  SeatRules
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Access, ApiFailover, CredentialRegistry, NodeLinkServers, SharedLinks } from './access.ts'
 import type { NodeBuckets } from './buckets.ts'
@@ -43,6 +51,7 @@ import type {
   CopyCheck,
   RefDraft,
   RefOutcome,
+  RefPage,
   RefRecordView,
   RefRequest,
   RefUpdate,
@@ -115,8 +124,13 @@ export interface PinDetails {
   digests?: CID
 }
 
+export interface PinPageRequest extends PinQuery, Pick<RefSelection, 'after' | 'limit'> {
+  owner?: PeerId | undefined
+}
+
 /** Selects among the pins of a root. Each label is a separate pin. */
 export interface PinSelector {
+  /** The empty label selects the unlabelled pin, and never another in its place. */
   name?: string
   all?: boolean
 }
@@ -241,6 +255,8 @@ export interface CairnNode {
   readonly locks?: StateLocks
   /** The pins of one owner. By default those of a private network, or else of this node and its siblings. */
   pins(owner?: PeerId): Promise<Pin[]>
+  /** A page of those pins that match. It may be short or empty although more follow. */
+  pinPage(request: PinPageRequest): Promise<{ pins: Pin[]; next: string | undefined }>
   /** Pins content that is already stored, or changes its pin. @throws NO_PROVIDER, TOO_FEW_REPLICAS */
   pin(root: CID, request?: PinRequest, options?: WorkOptions): Promise<Pin>
   /**
@@ -261,8 +277,11 @@ export interface CairnNode {
   getStored(cid: CID, options?: Omit<GetBlockOptions, 'lent'>): Promise<Omit<CarSection, 'cid'>>
   /** The size in bytes of each block that is on this disk. `skipCompressed` omits those stored compressed. */
   sizes(cids: readonly CID[], options?: { skipCompressed?: boolean }): Promise<(number | undefined)[]>
-  /** The storage retained by each name and pin, for all owners. @throws TOO_LARGE */
-  usage(options?: WorkOptions): Promise<UsageReport>
+  /**
+   * The storage retained by each name and pin, for all owners. Those beyond `rows` are summed by owner.
+   * @throws TOO_LARGE
+   */
+  usage(options?: WorkOptions & { rows?: number | undefined }): Promise<UsageReport>
   /** Refs: mutable, replicated pointers to content. */
   readonly refs: {
     /**
@@ -300,8 +319,10 @@ export interface CairnNode {
      * while it is the same. Undefined if an online node does not answer.
      */
     lossToken(): Promise<string | undefined>
-    /** Lists the network's refs, for one owner or for all. */
-    list(owner?: PeerId): Promise<RefRecordView[]>
+    /** Lists the network's refs, for one owner or for all. That includes those of pins, by default. */
+    list(owner?: PeerId, options?: { pins?: boolean }): Promise<RefRecordView[]>
+    /** A page of the refs that have certain keys. */
+    page(owner: PeerId | undefined, selection: RefSelection): Promise<RefPage>
     /** The number of refs stored on this disk. */
     carried(): number
   }

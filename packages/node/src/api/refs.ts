@@ -76,3 +76,10 @@ export type RefOutcome =
   | { type: 'refused' }
   | { type: 'too-few'; silent: string[] }
   | { type: 'failed'; reason: string }
+
+/** A page of a listing, sorted by name. It may be short or empty although more follow. */
+export interface RefPage {
+  refs: RefRecordView[]
+  /** The cursor of the next page. Undefined after the last. */
+  next: string | undefined
+}

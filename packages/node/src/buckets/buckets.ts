@@ -10,7 +10,16 @@ import {
   SETTINGS_KEY,
   VERSIONS_PREFIX
 } from '@cairn/blocks'
-import { CairnError, createLru, distancesOf, facetsOf, fromRefName, recordType, toRefName } from '@cairn/core'
+import {
+  CairnError,
+  createLru,
+  distancesOf,
+  facetsOf,
+  fromRefName,
+  LISTING_KEYS,
+  recordType,
+  toRefName
+} from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Bucket, BucketSettings, GetOptions, NodeBuckets } from '../api/buckets.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -111,7 +120,9 @@ export function createBuckets(
   const buckets: Omit<NodeBuckets, 'trash'> = {
     folded,
     async list(options) {
-      return (await refs.list(claimer.id, options)).flatMap((ref) => bucketOf(ref) ?? [])
+      return (await refs.list(claimer.id, { ...options, keys: [LISTING_KEYS.names] })).flatMap(
+        (ref) => bucketOf(ref) ?? []
+      )
     },
     create: (typed, options) => create(typed, options, false),
     async encrypted(typed) {
@@ -209,7 +220,7 @@ export function createBuckets(
   const lifecycle: LifecycleDeps = {
     buckets,
     names: async () =>
-      (await refs.list(claimer.id)).flatMap(
+      (await refs.list(claimer.id, { keys: [LISTING_KEYS.names] })).flatMap(
         (ref) => (facetsOf(ref.metadata).bucket?.hasLifecycle && bucketOf(ref)?.name) || []
       ),
     agreedTime: clocks.agreedTime,

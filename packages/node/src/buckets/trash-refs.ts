@@ -12,7 +12,7 @@ import {
   type TrashUpdate,
   trashEntryOf
 } from '@cairn/blocks'
-import { CairnError, compareAndSwap, createLru, TRASH_NAME_PREFIX } from '@cairn/core'
+import { CairnError, compareAndSwap, createLru, LISTING_KEYS, TRASH_NAME_PREFIX } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
 import { type BucketRefs, type BucketRefsDeps, blocksOf } from './bucket-refs.ts'
 import { checkedNode } from './client-commit.ts'
@@ -74,7 +74,7 @@ export function createTrashRefs(
     names.delete(id)
     return undefined
   }
-  const list = () => refs.list(claimer.id)
+  const list = () => refs.list(claimer.id, { keys: [LISTING_KEYS.names] })
   const freeSlot = async (id: string, existing: readonly RefRecordView[]): Promise<Slot> => {
     const used = new Set(existing.map(({ name }) => name))
     for (let number = 0; number < ENTRIES_MAX; number++) {

@@ -4,7 +4,7 @@
  * Invariant: a group releases nothing unless its index is readable and has an entry for every member. The
  * collector sees only the index, so it would take the blocks of any other member for garbage.
  */
-import { CairnError, groupOfPin, mayLackEntries, type RefRecord } from '@cairn/core'
+import { CairnError, groupOfPin, LISTING_KEYS, mayLackEntries, type RefRecord } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { RefRecordView, RefView } from '../api/refs.ts'
 import type { RefAccessDeps } from '../shell/names.ts'
@@ -16,7 +16,8 @@ type GroupMembersDeps = RefAccessDeps
 
 /** The pins that rely on a group, as far as the online nodes know. */
 export async function membersOf({ refs }: GroupMembersDeps, group: RefName): Promise<RefRecordView[]> {
-  return (await refs.list(group.owner)).filter((pin) => groupOfPin(pin) === group.name)
+  const listed = await refs.list(group.owner, { keys: [LISTING_KEYS.membersOf(group.name)] })
+  return listed.filter((pin) => groupOfPin(pin) === group.name)
 }
 
 /** `unknown` if the pin has no quorum. */

@@ -2,6 +2,7 @@
  * The end of a name's lifetime. The listing decides, so that reads and updates agree with it and one wrong
  * clock hides nothing. The local clock only saves that listing while the name is young.
  */
+import { LISTING_KEYS } from '@cairn/core'
 import type { RefView } from '../api/refs.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -15,7 +16,9 @@ interface Committed extends Pick<RefView, 'owner' | 'name' | 'lifetimeMs'> {
 export async function hasExpired({ refs }: ExpiryDeps, ref: Committed): Promise<boolean> {
   if (ref.root === undefined || ref.lifetimeMs === 0) return false
   if (ref.receipts.every(({ timeMs }) => Date.now() < timeMs + ref.lifetimeMs)) return false
-  return !(await refs.list(ref.owner)).some(({ name }) => name === ref.name)
+  return !(await refs.list(ref.owner, { keys: [LISTING_KEYS.named(ref.name)] })).some(
+    ({ name }) => name === ref.name
+  )
 }
 
 /** Marks an expired name, for readers that report it. */

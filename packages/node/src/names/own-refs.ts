@@ -17,10 +17,13 @@ export type OwnRecordsDeps = OwnRefsDeps &
   Pick<Shell, 'home' | 'claims' | 'siblings' | 'nameOf'>
 type Signers = readonly { id: PeerId }[]
 
-/** Unless the network has one owner, the refs of this node and its siblings. */
+/** This node and its siblings. If the network has one owner, undefined instead, which stands for all keys. */
+export function ownersOfUser(shell: OwnRefsDeps, siblings: Signers): (PeerId | undefined)[] {
+  return hasOneOwner(shell.network) ? [undefined] : [shell, ...siblings].map(({ id }) => id)
+}
+
 export async function ownRefs(shell: OwnRefsDeps, siblings: Signers): Promise<RefRecordView[]> {
-  if (hasOneOwner(shell.network)) return await shell.refs.list()
-  return (await Promise.all([shell, ...siblings].map(({ id }) => shell.refs.list(id)))).flat()
+  return (await Promise.all(ownersOfUser(shell, siblings).map((owner) => shell.refs.list(owner)))).flat()
 }
 
 /** An owner stores its own refs. A listing would ask every node of a public network. */

@@ -3,7 +3,7 @@
  * until it is removed. The first pin is named by the CID, the others by the CID and their label's hash. The
  * first records whether there are others, so one lookup is usually enough.
  */
-import { CairnError, decodePin, groupOfPin, toHex, toUtf8 } from '@cairn/core'
+import { CairnError, decodePin, groupOfPin, LISTING_KEYS, toHex, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -38,7 +38,7 @@ export interface PinLocations {
   /** All pins of a root. Looks for more only if the first pin is marked as having siblings. */
   of(root: CID): Promise<LocatedPin[]>
   /**
-   * All pins of a root, found by scanning all names. The first pin may be missing, or written by an older
+   * All pins of a root, found by asking all nodes. The first pin may be missing, or written by an older
    * node.
    */
   all(root: CID): Promise<LocatedPin[]>
@@ -57,7 +57,8 @@ export function pinLocations({
     return `${root.toV1()}~${toHex(hash)}`
   }
   const all = async (root: CID): Promise<LocatedPin[]> => {
-    return (await refs.list(owner)).flatMap(located).filter(({ pin }) => pin.root.toV1().equals(root.toV1()))
+    const listed = await refs.list(owner, { keys: [LISTING_KEYS.named(`${root.toV1()}`)] })
+    return listed.flatMap(located).filter(({ pin }) => pin.root.toV1().equals(root.toV1()))
   }
   return {
     namesOf: (root, label) => [`${root.toV1()}`, nameOf(root, label)],

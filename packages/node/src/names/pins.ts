@@ -14,12 +14,13 @@ import {
   facetsOf,
   groupOfPin,
   isUnreadable,
-  type PeerId,
+  listingKeysFor,
+  matchesPinQuery,
   refId,
   sameClaims
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
+import type { CairnNode, OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
 import { cidSet } from '../base/cid-set.ts'
 import { NOTHING } from '../blocks/dag.ts'
 import { protectionOf } from '../blocks/protection.ts'
@@ -28,7 +29,7 @@ import { digestsOf, pinOf, short } from '../claims/pin-record.ts'
 import { blocksBelow, rootsOfView } from '../claims/trees.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { background } from '../shell/background.ts'
-import { ownRefs } from './own-refs.ts'
+import { ownersOfUser } from './own-refs.ts'
 import { defaultPinOf, type LocatedPin, severalPins } from './pin-lookup.ts'
 import {
   change,
@@ -48,12 +49,12 @@ type PinsDeps = PinUpdatesDeps
 
 /** Interval between scans for finished uploads, ms. */
 const SCAN_MS = 20_000
-/** Backup states are reviewed less often, because that lists all pins. */
+/** Backup states are reviewed less often, because that lists them all. */
 const SCANS_PER_REVIEW = 30
 
 export interface Pins {
   /** The pins of one owner, by default the user's own, as far as the online nodes know. */
-  list(owner?: PeerId): Promise<Pin[]>
+  page: CairnNode['pinPage']
   /** The replication factor that a root's pins require. Undefined if there is no pin. */
   replicasOf(root: CID): Promise<number | undefined>
   /** Creates or updates the pin of an upload, and finishes that upload. @throws TOO_FEW_REPLICAS */
@@ -76,14 +77,16 @@ export function createPins(shell: PinsDeps, siblings: () => readonly Claimer[] =
     siblings().map((claimer) => ({ ...createPinsState({ ...shell, claimer }), serial: state.serial }))
   let timer: NodeJS.Timeout | undefined
   return {
-    async list(owner) {
-      const refs = await (owner === undefined ? ownRefs(shell, siblings()) : shell.refs.list(owner))
-      return refs.flatMap((ref) => {
+    async page({ owner, after, limit, ...query }) {
+      const owners = owner === undefined ? ownersOfUser(shell, siblings()) : [owner]
+      const { refs, next } = await shell.refs.page(owners, { keys: listingKeysFor(query), after, limit })
+      const pins = refs.flatMap((ref) => {
         const pin = pinOf(ref)
-        return pin === undefined
+        return pin === undefined || !matchesPinQuery(pin, query)
           ? []
           : { ...pin, ...(facetsOf(ref.metadata).isDamaged && { isDamaged: true }) }
       })
+      return { pins, next }
     },
     async replicasOf(root) {
       const wanted = (await state.locations.of(root)).map(({ pin }) => pin.replicas)
@@ -251,7 +254,7 @@ function selectPin<T extends LocatedPin>(
   { name, all = false }: PinSelector
 ): readonly T[] {
   if (all) return pins
-  if (name !== undefined) return pins.filter(({ pin }) => pin.name === short(name))
+  if (name !== undefined) return pins.filter(({ pin }) => (pin.name ?? '') === short(name))
   const distinct = [...new Map(pins.map((one) => [one.pin.name, one])).values()]
   const one = defaultPinOf(distinct)
   if (one === undefined && distinct.length > 1) throw severalPins(root, distinct)

@@ -30,6 +30,7 @@ import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, type RefsComponents, type RefsState } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
+import { selectRefs } from './selection.ts'
 
 /**
  * Interval between scans, ms. A scan gives the core the wall clock and the free space, and looks for claims
@@ -65,12 +66,16 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
     },
     draft: async (want) => draftView(await draftOf(state, want, { isForClient: true })),
     propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, updateOptions }),
-    async list(owner, { latest = false, checkpoints = false } = {}) {
+    async list(owner, { latest = false, keys } = {}) {
+      if (keys !== undefined && !latest) return (await selectRefs(state, [owner], { keys })).refs
       // For `latest`, a removal names the voters that may have created the name again.
       const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly: !latest })
-      const names = async () => namesIn(shell, await list())
-      if (!latest) return await (checkpoints ? listFolded(state, names, (all) => all) : names())
+      if (!latest) return namesIn(shell, await list())
       return await latestNames({ ...shell, refs: { get: (ref) => getRef(state, ref, true) } }, list)
+    },
+    page(owners, selection, { checkpoints = false } = {}) {
+      const select = () => selectRefs(state, owners, selection)
+      return checkpoints ? listFolded(state, select, ({ refs }) => refs) : select()
     },
     records(owner, { currentOnly = false } = {}) {
       const list = async () => {

@@ -16,6 +16,7 @@ import {
   haveSameFields,
   internalRefKind,
   isAutomaticPin,
+  LISTING_KEYS,
   recordType,
   toRefName,
   withoutFields
@@ -142,7 +143,16 @@ async function endReplacedClaims({ refs, claims, claimer }: StatePinsDeps, name:
 }
 
 /** Without a shared key, the other refs are those of strangers. */
-const listRefs = ({ refs, claimer }: StatePinsDeps) => refs.list(claimer.shared ? undefined : claimer.id)
+const listRefs = ({ refs, claimer }: StatePinsDeps, keys: readonly string[] = [LISTING_KEYS.names]) =>
+  refs.list(claimer.shared ? undefined : claimer.id, { keys })
+
+/** The names, the claim groups among them, and every pin that is or may become a member. */
+const REVIEWED_KEYS = [
+  LISTING_KEYS.names,
+  LISTING_KEYS.groupedPins,
+  LISTING_KEYS.automaticPins,
+  LISTING_KEYS.encryptedPins
+]
 
 /**
  * Returns a task that makes the review at most once per interval. Of the nodes that share a key, the first
@@ -181,7 +191,9 @@ async function removeUnusedGroups(sibling: PinsState): Promise<void> {
 
 async function review(state: PinsState): Promise<void> {
   const { shell } = state
-  const all = shell.claimer.shared ? await listRefs(shell) : storedRefsOf(shell, [shell.claimer.id])
+  const all = shell.claimer.shared
+    ? await listRefs(shell, REVIEWED_KEYS)
+    : storedRefsOf(shell, [shell.claimer.id])
   const refs = all.filter(({ owner }) => owner === shell.claimer.id)
   const attempt = (what: string, work: Promise<void>) =>
     work.catch((error: unknown) => {

@@ -26,14 +26,15 @@ const [NAME_DIGITS, SIZE_DIGITS] = [8, 14]
 
 export async function usageOf(
   shell: UsageDeps,
-  { onProgress, signal }: WorkOptions = {}
+  { onProgress, signal, rows = Number.POSITIVE_INFINITY }: WorkOptions & { rows?: number | undefined } = {}
 ): Promise<Omit<UsageReport, 'stored'>> {
   const listed = (await listOwnRecords(shell)).names.filter(({ kind }) => kind !== 'claim-group')
   const refs = sorted(listed.map(({ record }) => recordView(shell, record)))
-  const names = refs.map((ref) => newUsage(ref))
+  const { names, rowOf } = rowsFor(refs, rows)
   const count = async (set: ScratchSet) => {
-    for (const [number, ref] of refs.entries()) {
-      onProgress?.({ names: number, of: refs.length })
+    for (const [done, ref] of refs.entries()) {
+      onProgress?.({ names: done, of: refs.length })
+      const number = rowOf.get(ref) as number
       const usage = names[number] as NameUsage
       for (const root of rootsOfView(ref)) {
         usage.roots++
@@ -46,6 +47,25 @@ export async function usageOf(
   const logicalBytes = Math.max(total.bytes, await logicalSizeOf(shell, refs, signal))
   await shell.summariesDelivered()
   return { names, ...total, logicalBytes, garbage: shell.store.endedTotal() }
+}
+
+/** Names come first, and then the largest pins. The rest share a row for each owner and kind. */
+function rowsFor(refs: readonly RefRecordView[], rowsMax: number) {
+  const ranked = refs
+    .map((ref) => ({ ref, bytes: pinOf(ref)?.bytes ?? Number.MAX_SAFE_INTEGER }))
+    .sort((a, b) => b.bytes - a.bytes)
+  const rest = new Set(ranked.slice(rowsMax).map(({ ref }) => ref))
+  const names: NameUsage[] = []
+  const rowOf = new Map<RefRecordView, number>()
+  for (const ref of refs) if (!rest.has(ref)) rowOf.set(ref, names.push(newUsage(ref)) - 1)
+  for (const members of Map.groupBy(rest, (ref) => `${ref.owner} ${pinOf(ref) === undefined}`).values()) {
+    const { root: _root, trash: _trash, ...first } = newUsage(members[0] as RefRecordView)
+    const name = first.kind === 'pin' ? 'other pins' : 'other names'
+    const replicas = members.reduce((most, ref) => Math.max(most, ref.replicas), 0)
+    const row = names.push({ ...first, name, summed: members.length, sequence: 0, replicas }) - 1
+    for (const ref of members) rowOf.set(ref, row)
+  }
+  return { names, rowOf }
 }
 
 function newUsage(ref: RefRecordView): NameUsage {

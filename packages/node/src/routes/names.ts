@@ -1,10 +1,19 @@
 /** Routes of names, which the API calls refs. */
 import { parseCid } from '@cairn/blocks'
-import { CairnError, fromHex, HISTORY_MAX, METADATA_MAX, type PeerId, REF_BYTES_MAX } from '@cairn/core'
+import {
+  CairnError,
+  fieldKey,
+  fromHex,
+  HISTORY_MAX,
+  LISTING_KEYS,
+  METADATA_MAX,
+  type PeerId,
+  REF_BYTES_MAX
+} from '@cairn/core'
 import * as z from 'zod'
 import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/index.ts'
 import { parseOwner } from './owner.ts'
-import { mayRead } from './read-scope.ts'
+import { mayRead, mayReadAll } from './read-scope.ts'
 import { type NodeContext, route } from './route.ts'
 import {
   atMs,
@@ -13,7 +22,9 @@ import {
   cid,
   flag,
   hex,
+  nextPage,
   number,
+  PAGE_QUERY,
   peer,
   QUERY_TEXT,
   REPLICAS,
@@ -93,6 +104,15 @@ const proposed = shapeOf<RefOutcome>()(
   ])
 )
 
+/** The keys of the narrowest condition. */
+function listingKeysOfQuery(query: { name?: string; metadataKey?: string; pins?: string }): string[] {
+  const { name, metadataKey, pins } = query
+  if (name !== undefined) return [LISTING_KEYS.named(name)]
+  if (metadataKey === fieldKey('damage')) return [LISTING_KEYS.damaged]
+  if (pins === 'none') return [LISTING_KEYS.names]
+  return [LISTING_KEYS.names, pins === 'states' ? LISTING_KEYS.groupedPins : LISTING_KEYS.pins]
+}
+
 export const NAME_ROUTES = [
   route('refs', 'GET /v1/refs', {
     summary: 'Lists the names that the token may read.',
@@ -102,15 +122,26 @@ export const NAME_ROUTES = [
       owner: QUERY_TEXT.describe('self, or the id of a key'),
       name: QUERY_TEXT,
       metadataKey: QUERY_TEXT.describe('only names with this metadata key'),
-      deltas: DELTAS
+      pins: z
+        .enum(['all', 'none', 'states'])
+        .exactOptional()
+        .describe('the records of pins that the caller needs; by default all'),
+      deltas: DELTAS,
+      ...PAGE_QUERY
     }),
-    response: z.object({ self: peer, refs: z.array(refRecord) }),
-    async run({ node, principal, query: { owner, name, metadataKey, deltas } }) {
-      const all = await node.refs.list(owner === undefined ? undefined : parseOwner(owner, node.id))
-      const refs = all
+    response: z.object({ self: peer, refs: z.array(refRecord), next: nextPage }),
+    async run({ node, principal, query }) {
+      const { owner, name, metadataKey, deltas, after, limit } = query
+      // A cursor is the hash of a name, which a token for a few names may not learn of the others.
+      const paging = mayReadAll(principal) ? { after, limit } : {}
+      const page = await node.refs.page(owner === undefined ? undefined : parseOwner(owner, node.id), {
+        keys: listingKeysOfQuery(query),
+        ...paging
+      })
+      const refs = page.refs
         .filter((one) => mayRead(principal, one.name) && one.name === (name ?? one.name))
         .filter(({ metadata }) => metadataKey === undefined || metadataKey in metadata)
-      return { self: node.id, refs: deltas === '1' ? refs : await foldedRefs(node, refs) }
+      return { self: node.id, refs: deltas === '1' ? refs : await foldedRefs(node, refs), next: page.next }
     }
   }),
   route('ref', 'GET /v1/refs/:owner/:name', {

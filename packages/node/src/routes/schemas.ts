@@ -1,5 +1,5 @@
 /** Schemas that several resources share, and the check of a response schema against the node's type. */
-import { type PeerId, REPLICAS_MAX } from '@cairn/core'
+import { type PeerId, REF_PAGE, REPLICAS_MAX } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import * as z from 'zod'
 import type { Usage } from '../api/index.ts'
@@ -21,6 +21,26 @@ export const ACK = z.enum(['all', 'quorum', 'one']).exactOptional()
 export const QUERY_REPLICAS = z.coerce.number().int().min(1).max(REPLICAS_MAX).exactOptional()
 /** Also serves as a flag, which is set whatever its value: `?force`, `?force=1`. */
 export const QUERY_TEXT = z.string().max(4_096).exactOptional()
+
+/** The parameters of a listing with pages, and the field of its response. */
+export const PAGE_QUERY = {
+  limit: z.coerce
+    .number()
+    .int()
+    .min(1)
+    .max(REF_PAGE)
+    .exactOptional()
+    .describe('size of a page; without it, the response has everything'),
+  after: z
+    .string()
+    .regex(/^[0-9a-f]{64}$/)
+    .exactOptional()
+    .describe('`next` of the previous page')
+}
+export const nextPage = z
+  .string()
+  .optional()
+  .describe('absent in the last page; any other may be short or empty')
 
 /** A type as `toJson` serialises it, with all fields present. */
 type Written<T> = T extends CID | Uint8Array | bigint | PeerId

@@ -156,6 +156,7 @@ const report = shapeOf<UsageReport>()(
         name: text,
         kind: z.enum(['ref', 'pin']),
         trash: z.object({ id: text, name: text }).optional(),
+        summed: number.optional().describe('the number of names or pins that this row sums'),
         sequence: number,
         replicas: number,
         root: cid.optional(),
@@ -201,8 +202,16 @@ export const STATUS_ROUTES = [
   route('usage', 'GET /v1/usage', {
     summary: 'Storage used by each name and pin.',
     access: 'read',
+    query: z.object({
+      rows: z.coerce
+        .number()
+        .int()
+        .min(0)
+        .exactOptional()
+        .describe('names and pins beyond these are summed in one row for each owner and kind')
+    }),
     response: report,
-    run: ({ node, work }) => node.usage(work)
+    run: ({ node, query: { rows }, work }) => node.usage({ ...work, rows })
   }),
   route('garbage', 'GET /v1/gc', {
     summary: 'Counts unreferenced blocks.',

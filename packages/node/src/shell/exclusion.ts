@@ -51,7 +51,8 @@ export function explainingExclusion(
     get: (ref, options) => refs.get(ref, options).catch((error) => explain(error, ref)),
     set: (name, update, by, options) =>
       refs.set(name, update, by, options).catch((error) => explain(error, { owner: (by ?? shell).id, name })),
-    list: (owner, options) => refs.list(owner, options).catch(explain)
+    list: (owner, options) => refs.list(owner, options).catch(explain),
+    page: (owners, selection, options) => refs.page(owners, selection, options).catch(explain)
   }
 }
 

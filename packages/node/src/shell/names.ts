@@ -9,12 +9,21 @@ import type {
   RefAction,
   RefEntry,
   RefRecord,
+  RefSelection,
   RefWant
 } from '@cairn/core'
 import type { UploadTarget } from '../api/files.ts'
 import type { MirrorRequest, PromoteRequest, Promotion } from '../api/mirrors.ts'
 import type { OnWork } from '../api/node.ts'
-import type { RefDraft, RefOutcome, RefRecordView, RefRequest, RefUpdate, RefView } from '../api/refs.ts'
+import type {
+  RefDraft,
+  RefOutcome,
+  RefPage,
+  RefRecordView,
+  RefRequest,
+  RefUpdate,
+  RefView
+} from '../api/refs.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import type { RefName } from './reads.ts'
@@ -85,8 +94,17 @@ export interface NodeRefs {
   ): Promise<RefUpdate>
   draft(want: RefWant): Promise<RefDraft>
   propose(record: Uint8Array, name?: string, options?: RefUpdateOptions): Promise<RefOutcome>
-  /** With `checkpoints`, the roots of buckets include the entries of their logs, as for `get`. */
-  list(owner?: PeerId, options?: { latest?: boolean; checkpoints?: boolean }): Promise<RefRecordView[]>
+  /** With `keys`, lists only the refs that have one of them, except that a `latest` listing has all. */
+  list(owner?: PeerId, options?: { latest?: boolean; keys?: readonly string[] }): Promise<RefRecordView[]>
+  /**
+   * A page of the refs of these owners, where undefined stands for all. With `checkpoints`, the roots of
+   * buckets include the entries of their logs, as for `get`.
+   */
+  page(
+    owners: readonly (PeerId | undefined)[],
+    selection: RefSelection,
+    options?: { checkpoints?: boolean }
+  ): Promise<RefPage>
   /**
    * The records of all names, and the nodes that listed theirs in full. With `currentOnly`, those of removed
    * names may be missing, unless this node knows a fork of them.

@@ -11,7 +11,7 @@ import { available } from '../controls/menu.tsx'
 import { type Row, Table, type TableProps } from '../controls/table.tsx'
 import { showHolders } from '../network/holders.tsx'
 import { RAW_CODEC } from '../state/listing.ts'
-import { listed, lockedByWriter, type NameEntry, names, namesError } from '../state/names.ts'
+import { hasMorePins, listed, lockedByWriter, type NameEntry, names, namesError } from '../state/names.ts'
 import { encryptionKey, isOwner, node } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
 import { hashOf, type Section } from '../text/route.ts'
@@ -117,6 +117,9 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
     <>
       <Table {...table} empty={isLocked ? NOTHING_READABLE : table.empty} rows={rows} actionsOf={actionsOf} />
       {isLocked && <UnlockBanner />}
+      {section === 'Files' && hasMorePins.value && (
+        <p class="soft small">There are too many items to show them all, here and among the share links.</p>
+      )}
     </>
   )
 }

@@ -1,8 +1,8 @@
 /** List of names and pins, with their replica counts while the network is not healthy. */
 import { HIDDEN_PREFIX, type TrashEntry, trashEntryOf } from '@cairn/blocks'
-import type { Pin, Ref } from '@cairn/client'
+import type { OpenedPin, Pin, Pins, Ref } from '@cairn/client'
 import { isLinkPin, leastCopies, putFacts, writerOf } from '@cairn/client/internal'
-import { backupReportOf, facetsOf, KEYS_BUCKET, lastEdit, recordType } from '@cairn/core'
+import { backupReportOf, facetsOf, isAutomaticPin, KEYS_BUCKET, lastEdit, recordType } from '@cairn/core'
 import { computed, signal } from '@preact/signals'
 import { nameLines } from '../text/activity.ts'
 import type { Route, Section } from '../text/route.ts'
@@ -31,6 +31,10 @@ export interface NameEntry {
 
 export const names = signal<readonly NameEntry[] | undefined>(undefined)
 export const namesError = signal<string | undefined>(undefined)
+/** Pins that the page loads, beside the automatic ones. It loads them again after each change. */
+const PINS_MAX = 10_000
+/** Whether there are more. */
+export const hasMorePins = signal(false)
 export const backups = computed(() => new Map(backupsIn(names.value ?? []).map((one) => [one.name, one])))
 /** The rows of the sections. What is locked may be another person's, so it is only counted. */
 export const listed = computed(() => {
@@ -104,8 +108,10 @@ async function loadUntilFresh(): Promise<void> {
 }
 
 function applyNames(next: readonly NameEntry[]): void {
+  // A pin that enters or leaves the loaded part was not added or removed.
+  const comparable = (all: readonly NameEntry[]) => all.filter(({ pin }) => !hasMorePins.value || !pin)
   if (names.value !== undefined)
-    for (const line of nameLines(names.value, next, Date.now())) logActivity(line)
+    for (const line of nameLines(comparable(names.value), comparable(next), Date.now())) logActivity(line)
   names.value = next
 }
 
@@ -123,8 +129,23 @@ async function listNames(): Promise<NameEntry[]> {
       ? []
       : [ofRef(ref, ref.root)]
   )
-  for await (const pin of from.pins.list()) named.push(ofPin(pin))
-  return named.sort((a, b) => (b.putMs ?? 0) - (a.putMs ?? 0) || a.name.localeCompare(b.name))
+  const { pins, hasMore } = await firstPins(from.pins)
+  hasMorePins.value = hasMore
+  return [...named, ...pins.map(ofPin)].sort(
+    (a, b) => (b.putMs ?? 0) - (a.putMs ?? 0) || a.name.localeCompare(b.name)
+  )
+}
+
+/** The removal of a name must find all its states, so the automatic pins are always complete. */
+async function firstPins(pins: Pins): Promise<{ pins: OpenedPin[]; hasMore: boolean }> {
+  const automatic: OpenedPin[] = []
+  const others: OpenedPin[] = []
+  for await (const pin of pins.list()) {
+    if (isAutomaticPin(pin)) automatic.push(pin)
+    else if (others.length < PINS_MAX) others.push(pin)
+    else return { pins: [...others, ...(await pins.list({ automatic: true }))], hasMore: true }
+  }
+  return { pins: [...others, ...automatic], hasMore: false }
 }
 
 function ofRef(ref: Ref, root: Pin['root']): NameEntry {
