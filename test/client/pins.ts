@@ -43,11 +43,11 @@ async function fill(urls: { url: string; token: string }[]) {
   const { cid: other } = await client.put('other', { title: 'photos/' })
   assert.is(await client.pins.addAll([...TITLES, STATE].map((name) => ({ root: shared, name }))), 7)
   await owner.pins.add(other, { name: 'diary', hide: true })
-  return { client, owner, shared, other, link, first: urls[0] as (typeof urls)[number] }
+  return { client, owner, shared, other, link, inSmallPages, first: urls[0] as (typeof urls)[number] }
 }
 
 pins('a listing has each pin once, in pages or whole, also if its node fails', () =>
-  withPins(async ({ owner, link, first }) => {
+  withPins(async ({ owner, link, first, inSmallPages }) => {
     const all = ['-', 'diary', STATE, 'photos/', ...TITLES].sort()
     assert.equal(titlesOf(await owner.pins.list()), all)
 
@@ -66,6 +66,15 @@ pins('a listing has each pin once, in pages or whole, also if its node fails', (
     }
     assert.equal(titlesOf(await owner.pins.list()), all)
     assert.ok(failures > 0)
+
+    // This client learns the other members, and so tries more nodes than it was given.
+    const learning = createClient({ ...first, fetch: inSmallPages })
+    link.beforePage = () => undefined
+    assert.is((await learning.pins.list()).length, all.length)
+    link.beforePage = () => {
+      throw new TypeError('fetch failed')
+    }
+    assert.ok(CairnError.is(await learning.pins.list().catch((error: unknown) => error), 'UNREACHABLE'))
   })
 )
 

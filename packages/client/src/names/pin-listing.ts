@@ -4,7 +4,7 @@
  */
 import { CairnError, type PinQuery, QUERY_TITLES_MAX } from '@cairn/core'
 import { toPins } from '../nodes/json.ts'
-import type { Nodes } from '../nodes/nodes.ts'
+import { byRank, type Nodes } from '../nodes/nodes.ts'
 import { pagesOf } from '../nodes/pages.ts'
 import type { Pin } from '../nodes/types.ts'
 import type { RefOptions } from './ref-types.ts'
@@ -23,7 +23,8 @@ export async function* listPins(
   const seen = new Set<string>()
   const failures: unknown[] = []
   let hasAll = false
-  for (const node of nodes.ranked()) {
+  let isListed = false
+  for (const node of byRank(nodes)) {
     let hasBegun = false
     try {
       for await (const reply of pagesOf('pins', parameters, (path) => nodes.json(node, { path, signal }))) {
@@ -35,6 +36,7 @@ export async function* listPins(
         yield* all ? toPins(reply) : toPins(reply).filter((pin) => isNew(seen, pin))
       }
       if (hasAll) return
+      isListed = true
     } catch (error) {
       // The rest of a node's own pins would be missing unnoticed.
       if (!CairnError.is(error, 'UNREACHABLE') || (hasBegun && !hasAll)) throw error
@@ -42,7 +44,7 @@ export async function* listPins(
       failures.push(error)
     }
   }
-  if (hasAll || failures.length === nodes.all.length) throw failures[0]
+  if (!isListed) throw failures[0]
 }
 
 function parametersOf(query: PinQuery, owner: string | undefined): URLSearchParams {
