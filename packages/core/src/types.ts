@@ -79,7 +79,7 @@ export type CoreEvent =
   | {
       type: 'lookup-result'
       token: number
-      found: ReadonlyMap<BlockKey, { claims: string; held: boolean; isUnclaimed?: boolean }>
+      found: ReadonlyMap<BlockKey, { claims: string; held: boolean; hasLiveClaim?: boolean }>
     }
   /** A local replica was corrupt and has been quarantined. */
   | { type: 'lost'; key: BlockKey; replicas: number }

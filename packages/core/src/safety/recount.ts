@@ -3,14 +3,16 @@
  * difference between them does not show a missing replica. Each pass lists the partitions here and asks the
  * other holders for the keys. A block is under-replicated if it is still claimed after they have answered
  * without it, and was written at least `DELIVERY_MS` ago. That time runs per block, so later writes cannot
- * extend it. A block that a put is still delivering is no shortage, unless its writer has a large backlog.
+ * extend it. After the first pass the other nodes are asked too, because a former holder keeps its copy until
+ * the new ones have theirs. A block that a put is still delivering is no shortage, unless its writer has a
+ * large backlog.
  */
 import type { Listed, Lists, SlotQuery } from '../anti-entropy/messages.ts'
 import { bitAt } from '../base/bitset.ts'
 import type { BlockKey, PeerId } from '../base/block.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Tokens } from '../base/store-requests.ts'
-import { fullStandIns, onlineMembers, writeOrder } from '../placement/holders.ts'
+import { fullStandIns, onlineMembers, onlyCounted, writeOrder } from '../placement/holders.ts'
 import type { Partition } from '../placement/partition.ts'
 import type { Writes } from '../transfer/write.ts'
 import { countOf } from '../transfer/write-quorum.ts'
@@ -26,9 +28,11 @@ const PAUSE_MS = 125
 /** Limit on a recount, ms. If the store has not been listed by then, the estimate is the answer. */
 export const RECOUNT_MS_MAX = DELIVERY_MS + 3 * PASS_TIMEOUT_MS
 
-/** In a network of up to this many nodes, all are asked whether they are the writer of a new block. */
-const WRITERS_MAX = 32
+/** In a network of up to this many nodes, all are asked for a block that its holders lack. */
+const ASKED_NODES_MAX = 32
 
+/** Token flag of an inquiry to a node that is no holder. It would get no claim for an unclaimed copy. */
+export const CLAIMED_ONLY = 2 ** 42
 /** Token flag of an inquiry that also asks which blocks the receiver is writing. */
 export const WITH_IN_FLIGHT = 2 ** 43
 /** Token flag of the answer to that. It precedes the usual answer, and is left out if there are none. */
@@ -79,7 +83,9 @@ interface Block extends SampledBlock {
   readonly suspect: Suspect
   /** The latest time at which it can have been written. */
   readonly writtenMs: number
-  /** The nodes that may have it, and those of them that have not answered. */
+  /** The holders, and for a new block their stand-ins. The first pass asks only these. */
+  readonly likely: readonly PeerId[]
+  /** The nodes whose copies count, and those of them that have not answered. */
   readonly targets: readonly PeerId[]
   readonly unanswered: Set<PeerId>
 }
@@ -138,9 +144,9 @@ export function onRecountAnswer(
     return
   }
   running.inquiries.delete(token)
-  for (const [i, { holders, unanswered }] of inquiry.blocks.entries()) {
+  for (const [i, { holders, targets, unanswered }] of inquiry.blocks.entries()) {
     unanswered.delete(from)
-    if (bitAt(held, i)) holders.add(from)
+    if (bitAt(held, i) && targets.includes(from)) holders.add(from)
   }
 }
 
@@ -228,13 +234,17 @@ function blocksOf(
   const bytes = listed.reduce((sum, { size }) => sum + size, 0)
   const isSummarized = suspect.keys !== undefined || (listed.length === value.blocks && bytes === value.bytes)
   const changedMs = isSummarized ? suspect.changedMs : nowMs
-  // A fallback's replica counts until there has been time, and space, to hand it off.
-  const fallbacks = changedMs === undefined ? [] : writeOrder(holders, value.slot, value.replicas)
+  const order = writeOrder(holders, value.slot, value.replicas)
   const standIns = [
-    ...fallbacks.slice(0, 2 * value.replicas),
+    ...(changedMs === undefined ? [] : order.slice(0, 2 * value.replicas)),
     ...fullStandIns(holders, value.slot, value.replicas)
   ]
-  const targets = [...new Set([...acting, ...standIns])].filter((id) => id !== self)
+  const online = onlineMembers(holders)
+  const others = online.length <= ASKED_NODES_MAX ? online : order
+  const toAsk = (ids: readonly PeerId[]) =>
+    onlyCounted(holders, [...new Set(ids)]).filter((id) => id !== self)
+  const likely = toAsk([...acting, ...standIns])
+  const targets = toAsk([...likely, ...others])
   return listed.map(({ key, size }) => {
     const writtenMs = short.get(key) ?? changedMs ?? Number.NEGATIVE_INFINITY
     return {
@@ -242,6 +252,7 @@ function blocksOf(
       size,
       suspect,
       writtenMs,
+      likely,
       targets,
       unanswered: new Set(targets),
       holders: new Set([self])
@@ -257,26 +268,36 @@ function isLacking({ holders, suspect: { acting, value } }: Block): boolean {
   return holders.size < Math.min(acting.length, value.replicas)
 }
 
+function isOnFormerHolder(block: Block): boolean {
+  return !isRecent(block) && [...block.holders].some((id) => !block.suspect.acting.includes(id))
+}
+
 function lacking({ blocks = [] }: Recount): Block[] {
   return blocks.filter(isLacking)
 }
 
 function inquire(state: Recounts, recount: Recount, context: RecountContext, nowMs: number): RecountAction[] {
   const online = onlineMembers(context.holders).filter((id) => id !== context.reconciler.self)
-  const asksWriters = recount.passes++ > 0 && online.length < WRITERS_MAX
-  const rpc = lacking(recount).flatMap((block) => {
-    const nodes = asksWriters && isRecent(block) ? [...new Set([...block.targets, ...online])] : block.targets
-    return nodes.filter((to) => !block.holders.has(to)).map((to) => ({ to, block }))
-  })
+  const isFirstPass = recount.passes++ === 0
+  const writers = online.length < ASKED_NODES_MAX ? online : []
+  const nodesOf = (block: Block): readonly PeerId[] => {
+    if (isFirstPass) return block.likely
+    return isRecent(block) ? [...new Set([...block.targets, ...writers])] : block.targets
+  }
+  const rpc = lacking(recount).flatMap((block) =>
+    nodesOf(block)
+      .filter((to) => !block.holders.has(to))
+      .map((to) => ({ to, block }))
+  )
   if (rpc.length === 0) return conclude(state, recount, context, nowMs)
-  const byPeer = new Map<PeerId, Block[]>()
-  for (const { to, block } of rpc) byPeer.getOrInsert(to, []).push(block)
   const actions: RecountAction[] = []
   const tokens: number[] = []
-  for (const [to, all] of byPeer) {
-    for (let i = 0; i < all.length; i += LIMITS.inquiryKeys) {
-      const blocks = all.slice(i, i + LIMITS.inquiryKeys)
-      const token = WITH_IN_FLIGHT + state.tokens.next++
+  for (const [to, asked] of Map.groupBy(rpc, ({ to }) => to)) {
+    for (const [i, { flag, blocks }] of batchesFor(
+      to,
+      asked.map(({ block }) => block)
+    ).entries()) {
+      const token = WITH_IN_FLIGHT + flag + state.tokens.next++
       tokens.push(token)
       recount.inquiries.set(token, { to, blocks })
       actions.push({
@@ -284,12 +305,23 @@ function inquire(state: Recounts, recount: Recount, context: RecountContext, now
         to,
         message: { type: 'inquiry', token, keys: blocks.map(({ key }) => key) }
       })
-      state.resumeMs = Math.max(state.resumeMs, nowMs + PAUSE_MS * (2 + i / LIMITS.inquiryKeys))
+      state.resumeMs = Math.max(state.resumeMs, nowMs + PAUSE_MS * (2 + i))
     }
   }
   recount.inquiredMs = nowMs
   recount.step = { type: 'inquiring', tokens, untilMs: nowMs + PASS_TIMEOUT_MS }
   return actions
+}
+
+/** The inquiries to one node. */
+function batchesFor(to: PeerId, all: readonly Block[]): { flag: number; blocks: Block[] }[] {
+  const byFlag = Map.groupBy(all, ({ suspect }) => (suspect.acting.includes(to) ? 0 : CLAIMED_ONLY))
+  return [...byFlag].flatMap(([flag, blocks]) =>
+    Array.from({ length: Math.ceil(blocks.length / LIMITS.inquiryKeys) }, (_, i) => ({
+      flag,
+      blocks: blocks.slice(i * LIMITS.inquiryKeys, (i + 1) * LIMITS.inquiryKeys)
+    }))
+  )
 }
 
 /** Whether no block that may still arrive has fewer replicas than one that is known to lack some. */
@@ -298,7 +330,7 @@ function isDecided({ silent }: Recounts, recount: Recount): boolean {
   // A delivery may end between the answers of its recipient and of its writer, so one pass proves nothing.
   const isConfirmed = (block: Block): boolean =>
     inquiredMs >= block.writtenMs + DELIVERY_MS &&
-    (passes > 1 || !isRecent(block)) &&
+    (passes > 1 || (!isRecent(block) && block.likely.length === block.targets.length)) &&
     (inquiredMs >= startedMs + DELIVERY_MS || [...block.unanswered].every((id) => silent.has(id)))
   const blocks = lacking(recount)
   return fewestCopies(blocks) >= fewestCopies(blocks.filter(isConfirmed))
@@ -339,5 +371,6 @@ function sampleOf({ selection, blocks }: Recount, self: PeerId): Sample | undefi
     if (role === 'observer')
       partitions.set(partition, partitions.get(partition)?.filter(isLacking).filter(isFirst) ?? [])
   }
-  return { partitions, copiesMin: copiesAssumed(selection, shortages.filter(Number.isFinite)) }
+  const isMoving = blocks.some(isOnFormerHolder)
+  return { partitions, copiesMin: copiesAssumed(selection, shortages.filter(Number.isFinite), isMoving) }
 }

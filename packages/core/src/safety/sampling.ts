@@ -57,11 +57,17 @@ export function selectSuspects(context: TallyContext, nowMs: number): Selection 
 /**
  * The fewest replicas to assume for the suspects that were not read.
  * @param shortages for each partition of the sample that lacks replicas, the lowest count
+ * @param isMoving former holders have blocks of the sample, as after a join
  */
-export function copiesAssumed({ suspects, isUnexplained }: Selection, shortages: readonly number[]): number {
+export function copiesAssumed(
+  { suspects, isUnexplained }: Selection,
+  shortages: readonly number[],
+  isMoving: boolean
+): number {
   if (2 * shortages.length > suspects.length) return Math.min(...shortages)
   if (!isUnexplained) return Number.POSITIVE_INFINITY
-  return suspects.length === 0
-    ? 0
-    : Math.min(...suspects.map(({ value }) => value.replicas - 1), ...shortages)
+  if (suspects.length === 0) return 0
+  // A move explains the differences too, so it takes a block of the sample to report a single copy.
+  const floor = isMoving ? 2 : 0
+  return Math.min(...suspects.map(({ value }) => Math.max(floor, value.replicas - 1)), ...shortages)
 }

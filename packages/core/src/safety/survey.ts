@@ -28,6 +28,7 @@ import {
   startQuery
 } from './fan-out.ts'
 import {
+  CLAIMED_ONLY,
   createRecounts,
   IN_FLIGHT,
   onRecountAnswer,
@@ -91,7 +92,8 @@ export type SurveyAction =
 
 interface FoundBlock {
   held: boolean
-  isUnclaimed?: boolean
+  /** False for garbage, and for a copy that only a mirror keeps. */
+  hasLiveClaim?: boolean
 }
 
 /** The store's reply to `look-up` or `list-slots`. */
@@ -231,9 +233,9 @@ export function onSurveyMessage(
     const isRequested = token >= WITH_IN_FLIGHT && token < IN_FLIGHT
     const inFlight = isRequested ? context.inFlight?.() : undefined
     const isInFlight = (key: BlockKey) => inFlight?.has(key)
-    // An unclaimed copy gets the asker's claim within seconds, unless this node has no space for that.
-    const needsClaim = isRequested && context.isFull === true
-    const isCopy = (block?: FoundBlock) => block?.held === true && !(needsClaim && block.isUnclaimed)
+    // An unclaimed copy gets the asker's claim within seconds, if this node is a holder with space for it.
+    const needsClaim = isRequested && (context.isFull === true || token >= WITH_IN_FLIGHT + CLAIMED_ONLY)
+    const isCopy = (block?: FoundBlock) => block?.held === true && (!needsClaim || block.hasLiveClaim)
     return [
       ...(keys.some(isInFlight) ? answer(IN_FLIGHT, isInFlight) : []),
       ...requestFromStore(lookups, lookup, ({ found }) => answer(0, (key) => isCopy(found?.get(key))))

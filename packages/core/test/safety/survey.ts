@@ -123,7 +123,7 @@ survey('a full node does not offer its unclaimed blocks to a recount', () => {
     const surveys = createSurveys(peer(0))
     const inquiry = { type: 'inquiry' as const, token, keys: KEYS.slice(0, 2) }
     const [lookup] = onSurveyMessage(surveys, { ...contextOf(0), isFull }, peer(1), inquiry)
-    const blocks = new Map(inquiry.keys.map((key, i) => [key, { held: true, isUnclaimed: i === 1 }]))
+    const blocks = new Map(inquiry.keys.map((key, i) => [key, { held: true, hasLiveClaim: i === 0 }]))
     const result = { token: (lookup as SurveyAction & { type: 'look-up' }).token, found: blocks }
     const [answer] = onStoreAnswer(surveys.lookups, result, undefined)
     return answer?.type === 'send' && answer.message.type === 'inquired' ? answer.message.held[0] : undefined

@@ -67,7 +67,7 @@ function entriesOf({ crypto }: AntiEntropyDeps, heads: readonly BlockHead[]) {
 }
 
 export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookupAction): Promise<void> {
-  const found = new Map<BlockKey, { claims: string; held: boolean; isUnclaimed: boolean }>()
+  const found = new Map<BlockKey, { claims: string; held: boolean; hasLiveClaim: boolean }>()
   // An unknown block counts as absent. A block that is fetched without need costs one transfer.
   const heads = await attempt(shell, 'cannot look up blocks', () => shell.store.knownHeads(keys))
   for (const head of heads ?? []) {
@@ -76,7 +76,7 @@ export async function lookUp(shell: AntiEntropyDeps, { token, keys }: LookupActi
     found.set(key, {
       claims: claimsDigest(claims, shell.crypto.sha256),
       held,
-      isUnclaimed: isUnclaimed(claims)
+      hasLiveClaim: claims.some(({ live }) => live)
     })
   }
   shell.dispatch({ type: 'lookup-result', token, found })

@@ -20,7 +20,6 @@ import {
   enqueue,
   type HeldClaim,
   isInRange,
-  isUnclaimed,
   MESSAGE_BYTES_MAX,
   type Message,
   type Core as NodeCore,
@@ -298,7 +297,7 @@ const ACTS: Acts = {
       const found = [...known].map(([key, { claims, held }]) => {
         return [
           key,
-          { claims: claimsDigest(claims, hash256), held, isUnclaimed: isUnclaimed(claims) }
+          { claims: claimsDigest(claims, hash256), held, hasLiveClaim: claims.some(({ live }) => live) }
         ] as const
       })
       feed(cluster, node, { type: 'lookup-result', token, found: new Map(found) })

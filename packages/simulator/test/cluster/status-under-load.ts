@@ -1,6 +1,6 @@
 // limit: 180 s
 /** Verified surveys under continuous writes, deletes and garbage collection, with summaries seconds late. */
-import { type BlockKey, enqueue, pick, seeded, slotOf, type Tally } from '@cairn/core'
+import { actingHolders, type BlockKey, enqueue, pick, seeded, slotOf, type Tally } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { simulateSites } from '../../src/experiments/sites.ts'
@@ -189,6 +189,49 @@ status('with more suspects than a recount reads, only a real shortage is reporte
   runTo(cluster, cluster.nowMs + 8_000)
   burst()
   assert.equal(survey(cluster).short, [{ copies: 2, blocks: 1, bytes: 123 }])
+})
+
+/** Three nodes with old blocks are joined by three whose disks store nothing, so no block ever moves. */
+function joined(replicas: number, blocks: number): { cluster: Cluster; keys: BlockKey[] } {
+  const cluster = simulateCluster({ seed: 1, nodes: 6, link: LAN, config: { ...CONFIG, replicas } })
+  const join = (nodes: number[]): void => {
+    for (const node of nodes) feed(cluster, node, { type: 'join', addresses: [peerOf(0)] })
+    const count = Math.max(...nodes) + 1
+    const knowsAll = ({ holders }: Cluster['cores'][0]) => holders.placement.size === count
+    assert.ok(runUntil(cluster, 60_000, () => cluster.cores.slice(0, count).every(knowsAll)))
+  }
+  join([1, 2])
+  const keys = freshKeys(cluster, blocks)
+  put(cluster, 0, keys, { size: 100, replicas })
+  runTo(cluster, cluster.nowMs + 40_000)
+  for (const node of [3, 4, 5]) discard(cluster, node, () => true)
+  join([3, 4, 5])
+  return { cluster, keys }
+}
+
+status('after a join, the copies on former holders count, unless they are lost or unclaimed', () => {
+  const { cluster, keys } = joined(3, 200)
+  assert.equal(shortages(cluster, 4), always(4, []))
+  assert.equal(shortages(cluster, 1, { without: [0] }), [[2]])
+  const holdersOf = (key: BlockKey) => actingHolders(cluster.cores[0]!.holders, slotOf(key), 3)
+  const [lost, unclaimed] = keys.filter((key) => !holdersOf(key).includes(peerOf(2))) as [BlockKey, BlockKey]
+  const lacking = () => survey(cluster).short.map(({ copies }) => copies)
+  const { blocks } = diskOf(cluster, 2)
+  const block = blocks.get(unclaimed)!
+  blocks.set(unclaimed, { ...block, claims: [] })
+  assert.equal(lacking(), [2])
+  blocks.set(unclaimed, block)
+  assert.equal(lacking(), [])
+  erase(diskOf(cluster, 2), lost)
+  assert.equal(lacking(), [2])
+})
+
+status('after a join, no single copy is assumed for the blocks that a recount does not read', () => {
+  const { cluster } = joined(2, 6_000)
+  assert.equal(shortages(cluster, 2), always(2, []))
+  kill(cluster, 2)
+  runUntil(cluster, 60_000, () => cluster.deaths.length === 5)
+  assert.equal(shortages(cluster, 1), [[1]])
 })
 
 status('on slow lines, copies in flight are no shortage, and those that never arrive are', () => {
