@@ -27,8 +27,17 @@ export async function removePin(nodes: Nodes, root: CID, { name, all, encrypt }:
   }
 }
 
-/** Asks each node in turn: in an open network a pin is removed by the node that made it. */
 async function deleteOnAnyNode(nodes: Nodes, path: string): Promise<void> {
+  try {
+    await nodes.anyJson({ method: 'DELETE', path })
+  } catch (error) {
+    if (!CairnError.is(error, 'NOT_FOUND') || nodes.all.length === 1) throw error
+    await deleteOnEachNode(nodes, path)
+  }
+}
+
+/** Asks each node in turn: in an open network a pin is removed by the node that made it. */
+async function deleteOnEachNode(nodes: Nodes, path: string): Promise<void> {
   let failure: unknown
   for (const node of nodes.ranked()) {
     try {
