@@ -184,8 +184,9 @@ export function clientOver(
     return await statusAt(nodes, await cidAt(cid, signal), signal)
   }
   return withCheckedOptions({
-    put: (source, options = {}) => asPut(() => putFile(deps, source, expandNaming(options))),
-    putDir: (entries, options = {}) => asPut(() => putTree(deps, entries, expandNaming(options))),
+    put: (source, options = {}) => asPut(({ own }) => putFile(deps, own(source), expandNaming(options))),
+    putDir: (entries, options = {}) =>
+      asPut(({ ownEntries }) => putTree(deps, ownEntries(entries), expandNaming(options))),
     getBlock: async (cid, { signal, decrypt } = {}) =>
       (decrypt === true ? reader.fetchBlock : fetchBlock)(parseCid(cid), { signal }),
     has: async (cid, options) => isWhollyStored(await status(parseCid(cid), options)),
@@ -217,7 +218,7 @@ export function clientOver(
         const blocks = dagBlocks(root, (cid) => fetchBlock(cid, { signal }), { readAhead: READ_AHEAD_BLOCKS })
         return streamOf(carOf([root], blocks))
       },
-      import: (source, options = {}) => asPut(() => putCar(deps, source, expandNaming(options)))
+      import: (source, options = {}) => asPut(({ own }) => putCar(deps, own(source), expandNaming(options)))
     },
     async link(target, options = {}) {
       const located = await locate(target, options.signal)

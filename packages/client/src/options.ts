@@ -8,6 +8,7 @@ import type { RefOptions, RefSetOptions } from './names/refs.ts'
 import type { Signalled } from './nodes/types.ts'
 import type { Bucket } from './upload/bucket-types.ts'
 import type { PutOptions } from './upload/importer.ts'
+import { discardStreams } from './upload/source-streams.ts'
 
 /** Requires every option of a type, so that none can be forgotten here. */
 type Known<T> = Readonly<Record<keyof T, true>>
@@ -251,7 +252,9 @@ function checked(parts: object, calls: Calls<object>, name: string): object {
     const [position, known] = spec as OptionsSpec
     const call = (...args: unknown[]): unknown => {
       const error = wrongOption(path, args[position], known)
-      return error === undefined ? part(...args) : failed(error)
+      if (error === undefined) return part(...args)
+      discardStreams(args[position - 1]) // the source of a put precedes its options
+      return failed(error)
     }
     return [key, call]
   })

@@ -1,7 +1,7 @@
 /** Starts the event loop around the core, and the other services of `shell/runtime.ts`. */
-import { CairnError, type CoreAction, isError, type PeerId, trustedHeaders } from '@cairn/core'
+import { type CoreAction, isError, type PeerId, trustedHeaders } from '@cairn/core'
 import { asCairnError } from './base/errors.ts'
-import type { Shutdown } from './base/shutdown.ts'
+import { type Shutdown, stoppedError } from './base/shutdown.ts'
 import { sumSecret } from './blocks/fingerprint-scheme.ts'
 import { FRIENDS_SURPLUS_SHARE, startSummaries } from './blocks/slot-summaries.ts'
 import { isAmongFriends } from './home/network.ts'
@@ -15,13 +15,6 @@ import type { Runtime } from './shell/runtime.ts'
 const TRUSTED_HEADERS_MAX = 32_768
 /** Minimum interval between reports of foreground traffic to the core, ms. Each report lasts longer. */
 const SERVED_MS = 250
-
-/** The message of all work that a shutdown interrupts. */
-export const STOPPED = 'this node has stopped'
-
-export function stoppedError(): CairnError {
-  return new CairnError('UNREACHABLE', STOPPED, { hint: 'use another node, or restart this one' })
-}
 
 /** The part of the runtime that exists before the event loop. */
 export type OpenedResources = Pick<

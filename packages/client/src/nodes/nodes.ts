@@ -81,6 +81,8 @@ export interface Nodes {
   readonly all: readonly NodeAt[]
   /** The first of them, for calls that no other node can serve. Those wait longer for a silent node. */
   readonly first: NodeAt
+  /** Aborts when an embedded node has stopped. It cannot return, so whatever retries must end. */
+  readonly closed?: AbortSignal
   /** Whether the client has, or may learn, a second node. */
   readonly canFailOver: boolean
   /** The nodes to use now, with recently failed ones last. A failure can add learned members to them. */
@@ -342,6 +344,11 @@ function outcomeUnknown(cause: CairnError): CairnError {
     cause,
     hint: 'read the data to see whether the write took effect, and repeat it if not'
   })
+}
+
+/** The signal, which also aborts when the client's embedded node stops. */
+export function untilClosed({ closed }: Nodes, signal: AbortSignal | undefined): AbortSignal | undefined {
+  return closed && signal ? AbortSignal.any([closed, signal]) : (closed ?? signal)
 }
 
 /** Yields each node once, by its rank at that moment. */

@@ -211,11 +211,16 @@ export function piecesIn(answer: Response | RawResponse): AsyncIterable<Uint8Arr
 
 /** Yields a response's body through a reader, because Safari's streams are not iterable. */
 export async function* piecesOf(response: Response): AsyncGenerator<Uint8Array, void> {
-  if (response.body !== null) yield* piecesOfStream(response.body)
+  if (response.body !== null) yield* piecesOfReader(response.body.getReader())
 }
 
 export async function* piecesOfStream(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array, void> {
-  const reader = stream.getReader()
+  yield* piecesOfReader(stream.getReader())
+}
+
+export async function* piecesOfReader(
+  reader: ReadableStreamDefaultReader<Uint8Array>
+): AsyncGenerator<Uint8Array, void> {
   let isDone = false
   try {
     for (;;) {

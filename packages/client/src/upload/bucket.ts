@@ -12,7 +12,7 @@ import { type Encryption, secretFor } from '../encryption/encryption.ts'
 import { removedIfExpired } from '../names/read-before-update.ts'
 import type { UploadRefs } from '../names/refs.ts'
 import { listOf } from '../nodes/list.ts'
-import { jsonPost, type Nodes } from '../nodes/nodes.ts'
+import { jsonPost, type Nodes, untilClosed } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { BucketReads } from './bucket-reads.ts'
@@ -146,7 +146,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
         })
       )
     },
-    put: (key, source, options = {}) => asPut(() => putValue(key, source, options)),
+    put: (key, source, options = {}) => asPut(({ own }) => putValue(key, own(source), options)),
     rm: async (key, { signal, ...condition } = {}) => {
       const isPlain = (await (await reads()).kind(signal)) === 'plain'
       const secret = isPlain ? undefined : (await (await encryptedBucket()).kind()).secret
@@ -157,7 +157,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       )
     },
     async *watch(options = {}) {
-      yield* (await reads()).watch(options)
+      yield* (await reads()).watch({ ...options, signal: untilClosed(nodes, options.signal) })
     },
     list: list as Bucket['list'] // without a delimiter there are no common prefixes
   }

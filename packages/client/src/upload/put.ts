@@ -4,6 +4,7 @@ import type { Replaced } from '../names/ref-types.ts'
 import type { RefWithReceipts } from '../names/refs.ts'
 import type { Outcome, Pin } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
+import { createSourceStreams, type SourceStreams } from './source-streams.ts'
 import { type RetainRoot, type UploadDependencies, upload, type ValueUploadOptions } from './upload.ts'
 
 export interface Progress {
@@ -82,11 +83,14 @@ export function startPut(
   return putOf(result, () => meter.progress())
 }
 
-/** Converts a synchronous error in starting a put into a rejected put. */
-export function asPut<Result>(put: () => Put<Result>): Put<Result> {
+/** Starts a put, and closes its streams when it ends. A synchronous error becomes a rejected put. */
+export function asPut<Result>(start: (streams: SourceStreams) => Put<Result>): Put<Result> {
+  const streams = createSourceStreams()
   try {
-    return put()
+    const put = start(streams)
+    return putOf(put.finally(streams.close), put.progress)
   } catch (error) {
+    streams.close()
     return putOf(Promise.reject(error), async function* () {})
   }
 }

@@ -91,7 +91,7 @@ export async function upload(
     },
     query: queryOf(rest, onReceipt !== undefined),
     onReceipt,
-    signal: signal === undefined ? failed.signal : AbortSignal.any([signal, failed.signal]),
+    signal: AbortSignal.any([failed.signal, signal, nodes.closed].filter((one) => one !== undefined)),
     watcher,
     tally: newTally(),
     sent: [],
@@ -105,7 +105,7 @@ export async function upload(
   if (ref?.backup === true) upload.auxiliary = auxiliaryOf(upload)
   try {
     upload.signal.throwIfAborted()
-    // The source is started first: the error of a Node stream that nobody reads would end the process.
+    // The source is read while the sender's code loads.
     const first = blocks.next()
     first.catch(() => {}) // `sendAll` awaits it
     // A page that only reads does not load it.

@@ -2,7 +2,7 @@
  * Node shutdown. Closes each resource once, in reverse order and with a timeout. A failure to close one does
  * not keep the others open.
  */
-import type { CairnError } from '@cairn/core'
+import { CairnError } from '@cairn/core'
 import type { CairnNode } from '../api/node.ts'
 import { within } from './within.ts'
 
@@ -57,4 +57,11 @@ async function closeAll(parts: readonly (() => Promise<unknown>)[]): Promise<voi
 /** Waits for `work`, for at most `limitMs`. */
 export async function withinLimit(work: Promise<unknown>, limitMs = PART_LIMIT_MS): Promise<void> {
   await within(limitMs, work)
+}
+
+/** The message of all work that a shutdown interrupts. */
+export const STOPPED = 'this node has stopped'
+
+export function stoppedError(): CairnError {
+  return new CairnError('UNREACHABLE', STOPPED, { hint: 'use another node, or restart this one' })
 }

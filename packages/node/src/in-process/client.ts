@@ -4,6 +4,7 @@ import type { Client } from '@cairn/client'
 import { clientOver, type FetchBlock, type NodeAt, type Nodes } from '@cairn/client/internal'
 import type { PeerId } from '@cairn/core'
 import type { CairnNode, NodeEvent } from '../api/node.ts'
+import { stoppedError } from '../base/shutdown.ts'
 
 export function inProcessClient(
   node: Omit<CairnNode, 'client'>,
@@ -13,7 +14,10 @@ export function inProcessClient(
   // Loaded on demand, so that a node whose client is never used does not build the schemas.
   const json: Nodes['anyJson'] = async (call) => (await import('./routes.ts')).dispatch(node, call)
   const notServed = () => Promise.reject(new RangeError('an in-process node does not send HTTP bodies'))
+  const closed = new AbortController()
+  void node.closed.then(() => closed.abort(stoppedError()))
   const nodes: Nodes = {
+    closed: closed.signal,
     all: [at],
     first: at,
     canFailOver: false,
