@@ -586,7 +586,7 @@ export interface Mirror {
   fetching?: { sequence: number; blocks: number; bytes: number }
 }
 
-/** The origin of a promoted ref, and the later updates known to the node. */
+/** The state that a promotion has continued or copied, and the later updates known to the node. */
 export interface Promoted {
   owner: PeerId
   name: string
@@ -600,7 +600,7 @@ export interface Promoted {
     updates: number
     /** How long ago the first of these updates was seen. */
     ms: number
-    /** Time since a quorum of the old voters last confirmed the old ref. Later updates are unknown. */
+    /** Time since a quorum of the old voters last confirmed the name. Later updates are unknown. */
     heardMs?: number
     /** The later updates whose roots are known. */
     beyond: { sequence: number; root?: CID }[]

@@ -158,12 +158,17 @@ versions(
         const [split] = jsonLines(await must('mirror', 'promote', name, ...apart))
         assert.is((split?.ref as RefState | undefined)?.metadata['bucket.rules'], 'lock')
         await must('mirror', 'promote', name, '--name', `promoted-${encrypt}`)
-        await refuses('under a legal hold', 'rm', `promoted-${encrypt}`, '--yes')
+        await refuses('a bucket with object lock', 'rm', `promoted-${encrypt}`, '--yes')
       }
+      // S3 cannot empty the bucket of a key, which is therefore removed whole once its locks have ended.
+      await must('key', 'new', 'app')
+      await must('mirror', 'add', 'copy-false', '--wait')
+      await must('mirror', 'promote', 'copy-false', '--name', 'held', '--key', 'app')
+      await refuses('under a legal hold', 'rm', 'held', '--yes', '--key', 'app')
       await node.buckets.change('copy-false', [{ key: 'a', amend: { legalHold: false } }])
       await must('mirror', 'add', 'copy-false', '--wait')
-      await must('mirror', 'promote', 'copy-false', '--name', 'released')
-      await must('rm', 'released', '--yes')
+      await must('mirror', 'promote', 'copy-false', '--name', 'released', '--key', 'app')
+      await must('rm', 'released', '--yes', '--key', 'app')
     })
 )
 

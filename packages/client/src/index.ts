@@ -71,7 +71,7 @@ export {
   refKey
 } from './names/keys.ts'
 export type { StateLock, StateLocks } from './names/locks.ts'
-export type { MirrorOptions, Mirrors } from './names/mirrors.ts'
+export type { MirrorOptions, MirrorPromotion, Mirrors } from './names/mirrors.ts'
 export type { OpenedPin, PinListOptions, PinOptions, Pins, PinToAdd, PinToRemove } from './names/pins.ts'
 export type { RefListOptions, Replaced, Resolved } from './names/ref-types.ts'
 export type {

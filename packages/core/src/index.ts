@@ -234,6 +234,7 @@ export * from './membership/swim.ts'
 export { enterKnown, type Known } from './membership/table.ts'
 export { isSupportedVersion, OLDEST_RELEASE, releaseOf, versionToGossip } from './membership/version.ts'
 export { isInline } from './migrations/inline-records.ts'
+export { mirrorsOf } from './mirrors/discovery.ts'
 export {
   type KeptMirror,
   MIRROR_LAG_MS,
@@ -419,7 +420,7 @@ export {
 } from './refs/rules/pin-claims.ts'
 export { mergePuts, putsOf } from './refs/rules/pin-puts.ts'
 export { HIDDEN_PREFIX, matchesPinQuery, type PinQuery, QUERY_TITLES_MAX } from './refs/rules/pin-query.ts'
-export { LINEAGE_PREFIX, promotedBody } from './refs/rules/promotion.ts'
+export { HISTORY_FIELDS, hasLineage } from './refs/rules/promotion.ts'
 export { type RefReceipt, readVote, signVote } from './refs/rules/receipt.ts'
 export {
   bodyOfRecord,
@@ -508,6 +509,7 @@ export {
   limitAbsentPeers,
   lossDigest,
   lossTokenOf,
+  NO_LOSSES,
   recordVisit
 } from './safety/loss-token.ts'
 export { isRecentOutage, outageText } from './safety/outage.ts'

@@ -5,6 +5,7 @@
 import type { PeerId } from '@cairn/core'
 import { type ClaimCheckDeps, startClaimCheck } from './fsck/claim-check.ts'
 import { type ClaimWalkDeps, restoreAllClaims, restoreUnlistedClaims } from './fsck/claim-walk.ts'
+import { isAnyMirrorOnline, startMirrorRepair } from './fsck/mirror-repair.ts'
 import { findLosses } from './fsck/name-walk.ts'
 import { type LossDetection, withLeaseWatch } from './health/lease-watch.ts'
 import { createLossCheck } from './health/loss-check.ts'
@@ -28,6 +29,7 @@ export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime)
   void lifetime.closed.then(claimCheck.stop)
   const walker = createWalker(shell, walk)
   void lifetime.closed.then(walker.stop)
+  void lifetime.closed.then(startMirrorRepair(shell, (options) => routineWalk(shell, options)))
   const marker = createLossMarker(shell)
   const watched = withLeaseWatch(shell, { marker, check: createLossCheck(shell, walker, marker) }, lifetime)
   shell.claims.watchLosses(watched.marker.latestLoss)
@@ -42,7 +44,6 @@ export function startLossDetection(shell: LossDetectionDeps, lifetime: Lifetime)
 async function walkNames(shell: LossDetectionDeps, options: WalkOptions): Promise<WalkResult> {
   const { losses } = shell
   const checksClaims = options.checksClaims || losses.hasLostBlocks
-  const routineWalk = shell.sleepers.isActive() ? restoreUnlistedClaims : findLosses
   const result = await (checksClaims ? restoreAllClaims : routineWalk)(shell, options)
   const isAllClaimed = checksClaims && result.gap === undefined
   const hasLostBlocks = result.lost.length > 0 || (losses.hasLostBlocks && !isAllClaimed)
@@ -51,4 +52,10 @@ async function walkNames(shell: LossDetectionDeps, options: WalkOptions): Promis
     await losses.save()
   }
   return result
+}
+
+/** It checks claims only where a copy may belong to somebody else: on a sleeper, or on a mirror. */
+async function routineWalk(shell: LossDetectionDeps, options: WalkOptions): Promise<WalkResult> {
+  if (shell.sleepers.isActive()) return await restoreUnlistedClaims(shell, options)
+  return await ((await isAnyMirrorOnline(shell)) ? restoreAllClaims : findLosses)(shell, options)
 }

@@ -6,12 +6,14 @@ import { expelFormerIdentity } from './admin/former-identity.ts'
 import { serveSettings, shareSettings } from './admin/network-settings.ts'
 import { type Shutdown, withinLimit } from './base/shutdown.ts'
 import { serveDeferredRepair } from './health/deferred-repair.ts'
+import { serveDuplicateNames } from './health/duplicate-names.ts'
 import { serveLossReports } from './health/loss-token.ts'
 import { serveNameStatus } from './health/name-status.ts'
 import { serveNodeUsage } from './health/node-usage.ts'
 import { servePathChecks } from './health/path-check.ts'
 import { serveReachability } from './health/reachability.ts'
 import { serveTraffic } from './health/traffic.ts'
+import { startPromotedNameHandover } from './migrations/promoted-names.ts'
 import { createLeaseRenewer } from './names/lease-renewal.ts'
 import { followCopies } from './names/replication-factor.ts'
 import { announceAddressChanges } from './net/joining.ts'
@@ -22,6 +24,7 @@ export function serveRequests(shell: Shell) {
   serveReachability(shell)
   servePathChecks(shell)
   serveNameStatus(shell)
+  serveDuplicateNames(shell)
   serveLossReports(shell)
   serveNodeUsage(shell)
   serveDeferredRepair(shell)
@@ -66,6 +69,8 @@ export async function startParticipating(shell: Shell, ending: Shutdown): Promis
   ending.add(async () => stopExpelling())
   const unfollow = followCopies(shell)
   ending.add(async () => unfollow())
+  const stopHandover = startPromotedNameHandover(shell)
+  ending.add(async () => stopHandover())
   await shell.eventsProcessed() // otherwise a busy node would not know its own mirrors yet
 }
 

@@ -99,7 +99,7 @@ export function startShell(resources: OpenedResources, files: SubsystemFiles, op
   const siblingSearch = createSiblingSearch({ ...runtime, siblings, quotas, refs })
   const locks = createLocks({ ...runtime, siblings, sleepers, quotas, reads, claims, refs }, files.locks)
   const marks = createMarks({ ...runtime, siblings, sleepers, quotas, uploads, reads, claims, refs, locks })
-  const mirrors = createNodeMirrors({ ...runtime, reads, refs }, files.mirrors)
+  const mirrors = createNodeMirrors({ ...runtime, siblings, reads, refs }, files.mirrors)
   const stopTreeCacheEviction = startTreeCacheEviction(
     { ...runtime, siblings, reads, claims, refs },
     treeCache

@@ -1,7 +1,7 @@
 /** `cairn mirror`: read replicas of names on one node. */
 import { resolve } from 'node:path'
 import type { Mirror, Promoted } from '@cairn/client'
-import { CairnError, facetsOf, omitUndefined } from '@cairn/core'
+import { CairnError, omitUndefined } from '@cairn/core'
 import { type Command, Option } from 'commander'
 import { splitOff } from '../local/mirror-split.ts'
 import { count, duration, operand, plural, quoted, safe, size } from '../output/format.ts'
@@ -40,15 +40,16 @@ export function addMirror(root: Command, program: Program): void {
   mirror
     .command('promote')
     .argument('<NAME|OWNER/NAME>')
-    .summary('turn a mirror into an independent name')
+    .summary('fail a name over to its mirror, or make a copy of the mirror')
     .description(
-      "Turn the mirror's last complete state into an independent name owned by this node (or by --key). " +
-        'This works while every other node is offline. This node is the only voter until you run ' +
-        'cairn ref share. Known updates that the mirror lacks are listed, and the mirror ends. ' +
+      "Continue the name from the mirror's last complete state, with new voters. This works while every " +
+        'other node is offline. All readers follow, also on nodes that return later. Updates that the ' +
+        'mirror has missed are kept as a fork, which cairn status reports. ' +
+        'With --name, the mirror ends and becomes a separate name instead. ' +
         'With --network new, the data is copied to a new data directory with its own network id, secret ' +
-        'and key instead; the old network and the mirror are unchanged.'
+        'and key; the old network and the mirror are unchanged.'
     )
-    .option('--name <NEW>', 'the new name (default: the old one)')
+    .option('--name <NEW>', 'make a copy with this name, and leave the mirrored name unchanged')
     .addOption(new Option('--network <new>', 'create a separate network').choices(['new']))
     .option('--to <HOME>', 'with --network new: an empty or new data directory for its first node')
     .option('--capacity <SIZE>', 'with --network new: the capacity of that node', (text) => parseSize(text))
@@ -72,16 +73,21 @@ async function promote(fullSession: Session, ref: string, command: Command): Pro
   }
   if (to !== undefined) return promoteToNewNetwork(fullSession, { ref, name, home: resolve(to), capacity })
   const { mirrors } = await session.client()
-  const promoted = await mirrors.promote(ref, { signal, ...(name === undefined ? {} : { name }) })
-  out.result({ ref: promoted.ref, from: promoted.from }, () => refLine(promoted.ref))
-  const { owner, name: old, sequence, behind } = promoted.from
-  out.info(`promoted, owned by ${promoted.ref.owner}; from ${safe(old)} of ${owner}, at ${sequence}`)
-  for (const line of lagText(behind)) out.info(line)
-  out.info(`to let other nodes vote on it again: cairn ref share ${operand(promoted.ref.name)}`)
-  if (facetsOf(promoted.ref.metadata).createdMs !== undefined) {
-    out.info("S3 serves only the network's buckets; to serve this one now, promote it with --network new")
-    out.info(`or, once the network has a quorum: cairn ref set NEW-BUCKET ${promoted.ref.root}`)
-  }
+  const promotion = await mirrors.promote(ref, { signal, ...omitUndefined({ name }) })
+  const { ref: promoted, from, isFailover } = promotion
+  out.result(promotion, () => refLine(promoted))
+  const state = `sequence ${from.sequence} of ${safe(from.name)}`
+  out.info(
+    isFailover ? `promoted: all readers now follow ${state}` : `made a copy of ${state}, and ended the mirror`
+  )
+  out.info(`voters: ${promoted.electorate.map((voter) => safe(voter.name)).join(', ')}`)
+  for (const line of lagText(from.behind)) out.info(line)
+  if (isFailover)
+    out.info(`updates that the mirror has missed are kept as a fork: cairn ref get ${operand(promoted.name)}`)
+  else if (name === undefined)
+    out.warn(
+      `the readers of ${from.owner}/${safe(from.name)} do not follow, because only its key can fail it over`
+    )
 }
 
 async function promoteToNewNetwork(

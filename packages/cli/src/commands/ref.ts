@@ -69,7 +69,7 @@ export function addRef(root: Command, program: Program): void {
   ref
     .command('share')
     .argument('<NAME>')
-    .summary('let other nodes vote on a promoted name')
+    .summary('let other nodes vote on a name that has a sole voter')
     .action(act(program, shareRef))
   ref
     .command('recover')

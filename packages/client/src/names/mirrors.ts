@@ -6,11 +6,11 @@ import { type Mirror, type Promoted, parseCid } from '@cairn/blocks'
 import {
   CairnError,
   decodeRefBody,
-  facetsOf,
   fromHex,
   fromRefName,
   MIRROR_LEASE_MS,
   type PeerId,
+  type RefBody,
   toHex,
   toRefName
 } from '@cairn/core'
@@ -21,7 +21,7 @@ import { wait } from '../nodes/wait.ts'
 import type { DecryptName, Named } from './encrypted-names.ts'
 import type { RefKey } from './keys.ts'
 import { splitOwner } from './owners.ts'
-import { toReceipts, toRef } from './ref-read.ts'
+import { recordOf, toReceipts, toRef } from './ref-read.ts'
 import type { Refs, RefWithReceipts } from './ref-types.ts'
 import { signBody } from './ref-write.ts'
 
@@ -30,6 +30,13 @@ const POLL_MS = 250
 
 export interface MirrorOptions {
   signal?: AbortSignal | undefined
+}
+
+export interface MirrorPromotion {
+  ref: RefWithReceipts
+  from: Promoted
+  /** False if `ref` is a copy, which the readers of the mirrored name do not follow. */
+  isFailover: boolean
 }
 
 export interface Mirrors {
@@ -47,14 +54,12 @@ export interface Mirrors {
   /** @throws NOT_FOUND */
   rm(ref: string, options?: MirrorOptions): Promise<Mirror>
   /**
-   * Ends the mirror and turns its last complete root into a single-voter ref, signed with this client's key
-   * or else the node's.
-   * @throws NOT_FOUND, BAD_REQUEST
+   * Fails the name over to the mirror's last complete state, without its voters. All readers follow, and
+   * later updates become forks. With `name`, or without the name's key, the mirror ends and becomes a copy
+   * instead.
+   * @throws NOT_FOUND, BAD_REQUEST; FORBIDDEN for a name of another key in a private network, without `name`
    */
-  promote(
-    ref: string,
-    options?: MirrorOptions & { name?: string }
-  ): Promise<{ ref: RefWithReceipts; from: Promoted }>
+  promote(ref: string, options?: MirrorOptions & { name?: string }): Promise<MirrorPromotion>
   /**
    * Resolves once the mirror has a complete copy of the newest root that its node knows. @throws NOT_FOUND
    */
@@ -99,7 +104,7 @@ export function createMirrors(
     }
     if (found.length > 0) return soleMatch(ref, found)
     throw new CairnError('NOT_FOUND', `this node does not mirror ${ref}`, {
-      hint: 'cairn mirror ls lists the mirrors; a promoted mirror is no longer one'
+      hint: 'cairn mirror ls lists the mirrors'
     })
   }
   return {
@@ -117,7 +122,12 @@ export function createMirrors(
     },
     async promote(ref, { name, signal } = {}) {
       const old = await find(ref, signal)
-      return promote({ nodes, node: first, key }, old, { name, signal })
+      const { ref: promoted, from } = await promote({ nodes, node: first, key }, old, { name, signal })
+      return {
+        ref: await decryptName(promoted),
+        from: { ...from, name: (await decorate(old)).name },
+        isFailover: promoted.owner === old.owner && toRefName(promoted.name) === old.name
+      }
     },
     async waitFor({ owner, name }, { signal, onProgress } = {}) {
       for (;;) {
@@ -139,10 +149,7 @@ interface Promoting {
   key: RefKey | undefined
 }
 
-/**
- * Asks the node to promote its mirror's last complete root. A client with a key signs the first record
- * itself.
- */
+/** A client with a key signs the record that the node drafts. */
 async function promote(
   { nodes, node, key }: Promoting,
   old: Mirror,
@@ -160,20 +167,21 @@ async function promote(
     const created = json.ref as Json
     return { ref: { ...toRef(created), receipts: toReceipts(created.receipts) }, from }
   }
-  const record = await signBody(
-    key,
-    checkedDraft(json, { owner: key.id, name: options.name ?? old.name, from })
-  )
+  const target = { owner: key.id, name: options.name ?? old.name }
+  const isFailover = target.owner === old.owner && target.name === old.name
+  const body = checkedDraft(json, target, from)
+  if (isFailover) await checkFailover(body, json.mirrored)
+  const record = await signBody(key, body)
   const refPath = `/v1/refs/${key.id}/${encodeURIComponent(record.name)}`
   const outcome = await post(`${refPath}/propose`, { record: toHex(record.bytes) })
   if (outcome.type !== 'acknowledged') {
     throw new CairnError(
       'REF_CONFLICT',
-      `${fromRefName(record.name)} was not promoted: this node did not acknowledge it`,
+      `${fromRefName(record.name)} was not promoted: its new voters did not acknowledge it`,
       { hint: 'try again' }
     )
   }
-  await nodes.json(node, { method: 'DELETE', path: pathOf(old), signal })
+  if (!isFailover) await nodes.json(node, { method: 'DELETE', path: pathOf(old), signal })
   const made = ((await nodes.json(node, { path: refPath, signal })) as Json).ref as Json
   return { ref: { ...toRef(made), receipts: toReceipts(outcome.receipts) }, from }
 }
@@ -225,11 +233,27 @@ function soleMatch<T extends { owner: string; name: string }>(ref: string, found
 }
 
 /** Decodes the node's draft and checks that it matches the request. @throws BAD_MESSAGE */
-function checkedDraft(json: Json, { owner, name, from }: { owner: PeerId; name: string; from: Promoted }) {
+function checkedDraft(json: Json, { owner, name }: { owner: PeerId; name: string }, from: Promoted): RefBody {
   const body = decodeRefBody(fromHex(String(json.body)))
-  const same = body.owner === owner && body.name === name && body.root?.join() === from.root.bytes.join()
-  if (same && body.sequence === 1 && facetsOf(body.metadata).soleVoter !== undefined) return body
-  throw new CairnError('BAD_MESSAGE', 'the node drafted a ref that differs from the request')
+  if (body.owner === owner && body.name === name && body.root?.join() === from.root.bytes.join()) return body
+  throw wrongDraft()
+}
+
+/** A failover must be a recovery of a state that this key has signed, with its terms. @throws BAD_MESSAGE */
+async function checkFailover(body: RefBody, mirrored: unknown): Promise<void> {
+  const record = await recordOf(mirrored, body)
+  const termsOf = ({ root, replicas, lifetimeMs, keep }: RefBody) =>
+    [root, replicas, lifetimeMs, keep].join(' ')
+  const isRecovery =
+    body.epoch > record.epoch && body.since === record.sequence + 1 && body.sequence === body.since
+  if (!isRecovery || termsOf(body) !== termsOf(record)) throw wrongDraft()
+}
+
+function wrongDraft(): CairnError {
+  return new CairnError(
+    'BAD_MESSAGE',
+    'nothing was promoted: the node drafted a record that differs from the request'
+  )
 }
 
 function toPromoted(json: Json): Promoted {

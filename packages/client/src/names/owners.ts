@@ -4,7 +4,7 @@
  * precedence, and one that only another node has is found too. In any other network a bare name is
  * the first node's or one of its siblings', and never a stranger's.
  */
-import { CairnError, fromRefName, hasOneOwner, isLikePeerId, type PeerId } from '@cairn/core'
+import { CairnError, facetsOf, fromRefName, hasOneOwner, isLikePeerId, type PeerId } from '@cairn/core'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
 import type { RefState } from './ref-types.ts'
@@ -72,13 +72,18 @@ export async function readOf(
   const { owner: shared } = await networkInfo(context, options.signal)
   const found = shared === undefined ? await readAmongSiblings(context, { owner, name }, options) : undefined
   if (found !== undefined) return found
-  try {
+  // The names of the caller's own key are separate, and must not depend on the network's quorum.
+  if (shared === undefined || shared === owner || owner === context.key?.id)
     return await read(context, { owner, name }, options)
+  const readShared = () => undefinedIfNotFound(read(context, { owner: shared, name }, options))
+  try {
+    const own = await read(context, { owner, name }, options)
+    const isHandedOver = own.root === undefined && facetsOf(own.metadata).isHandedOver === true
+    return isHandedOver ? ((await readShared()) ?? own) : own
   } catch (error) {
-    if (!CairnError.is(error, 'NOT_FOUND') || shared === undefined || shared === owner) throw error
-    return await read(context, { owner: shared, name }, options).catch((second: unknown) => {
-      throw CairnError.is(second, 'NOT_FOUND') ? error : second
-    })
+    const ofNetwork = CairnError.is(error, 'NOT_FOUND') ? await readShared() : undefined
+    if (ofNetwork === undefined) throw error
+    return ofNetwork
   }
 }
 

@@ -1,27 +1,8 @@
 /** The settings of a name that go with its root when that leaves the name: to the trash, or to a new name. */
 
-import { type FieldName, withFields, withoutFields } from '@cairn/core'
+import { HISTORY_FIELDS, withFields, withoutFields } from '@cairn/core'
 import type { Ref } from './ref-types.ts'
 import { retainedRecords } from './retained-blocks.ts'
-
-/** The metadata that belongs to a name's earlier records. */
-const HISTORY_FIELDS: readonly FieldName[] = [
-  'digests',
-  'replaced',
-  'lastWrite',
-  'damage',
-  'acceptedLosses',
-  'recoveries',
-  'setBack',
-  'soleVoter',
-  'inlineSequence',
-  'restated',
-  'checked',
-  'dedup',
-  'lastEdit',
-  'horizon',
-  'log'
-]
 
 export function portableTerms(ref: Ref): Pick<Ref, 'replicas' | 'lifetimeMs' | 'keep' | 'metadata'> {
   const { replicas, lifetimeMs, keep } = ref

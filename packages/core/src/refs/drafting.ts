@@ -20,6 +20,7 @@ export function draftAfterRead(
 ): Draft | { type: 'unknown' } {
   if (!mayDraft(refs, context, entry, read)) return { type: 'unknown' }
   const { want, quorum, responders } = read
+  if (want.promoted !== undefined) return buildDraft(refs, context, entry, want)
   if (quorum && isAbandoned(entry, responders))
     return buildDraft(refs, context, { ...entry, rivals: [] }, want)
   const unwanted = unwantedChanges(entry, want)
@@ -41,7 +42,7 @@ export function buildDraft(
   const { roster } = refs
   const { id, best, rivals } = entry
   const before = best?.record.electorate
-  const metadata = want.metadata ?? best?.record.metadata ?? []
+  const metadata = want.metadata ?? (want.promoted ?? best?.record)?.metadata ?? []
   const isPin = recordType({ name: want.name, metadata }) === 'pin'
   const friends = friendsView(refs, holders)
   const electorate = (factor: number): PeerId[] => {
@@ -77,7 +78,7 @@ function mayDraft(
   { best, rivals }: RefEntry,
   { want, quorum }: { want: RefWant; quorum: boolean }
 ): boolean {
-  if (want.anew === true) return true
+  if (want.anew === true || want.promoted !== undefined) return true
   if (best === undefined && rivals.length === 0) return quorum && !isIsolated
   // An isolated node would make itself the only voter. That is only correct if it already was.
   return !isIsolated || want.recover === true || best?.record.electorate.join() === table.self

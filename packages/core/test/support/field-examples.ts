@@ -41,6 +41,7 @@ export const FIELD_EXAMPLES: { [N in FieldName]: [key: string, text: string, val
     ]
   ],
   soleVoter: ['alone', 'ann', ANN],
+  isHandedOver: ['handed-over', '1', true],
   inlineSequence: ['inline', '2', 2],
   pin: ['pin', '1', true],
   title: ['title', 'my photos', 'my photos'],

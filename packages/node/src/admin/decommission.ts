@@ -17,6 +17,7 @@ import {
   sleepingStoringMembers
 } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
+import { promotedNames } from '../health/duplicate-names.ts'
 import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { inquire, type QueryDeps } from '../shell/queries.ts'
@@ -40,6 +41,7 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
   options.signal?.throwIfAborted()
   shell.usable()
   if (options.force !== true) {
+    checkNoPromotedNames(shell)
     await shell.drained()
     await shell.summariesDelivered()
     const departure = mayLeave(shell.core)
@@ -65,6 +67,16 @@ export async function depart(shell: DecommissionDeps, options: LeaveOptions): Pr
   })
   shell.dispatch({ type: 'left-now' })
   await wait(FLUSH_MS)
+}
+
+/** Without this node's key, nobody could update or remove them. */
+function checkNoPromotedNames(shell: DecommissionDeps): void {
+  const titles = promotedNames(shell).map(({ name }) => titleOf(name))
+  if (titles.length === 0) return
+  const cause = `only it has the key of the promoted ${titles.slice(0, NAMES_SHOWN_MAX).join(', ')}`
+  throw new CairnError('BAD_REQUEST', `${shell.nameOf(shell.id)} can't leave, because ${cause}`, {
+    hint: 'start all nodes, so that the network takes them over; cairn status reports any that are split'
+  })
 }
 
 /** A sleeper keeps its place, so it must confirm its part of the handover. */

@@ -13,13 +13,13 @@ export interface MirrorRequest {
 }
 
 export interface PromoteRequest {
-  /** The name of the new ref. Default: the name of the mirrored ref. */
+  /** Makes a copy with this name. Default: the mirrored ref fails over, or is copied without its key. */
   name?: string
-  /** The owner of the new ref. Default: this node. Any other owner must sign the returned draft. */
+  /** The key of a client, which must then sign the returned draft. */
   owner?: PeerId
 }
 
 export type Promotion =
   | { type: 'promoted'; ref: RefView; from: Promoted }
-  /** The first record, which its owner must sign and propose. The mirror can be removed after that. */
-  | { type: 'draft'; body: Uint8Array; from: Promoted }
+  /** A record for its owner to sign and propose. It continues or copies the signed record `mirrored`. */
+  | { type: 'draft'; body: Uint8Array; mirrored: Uint8Array; from: Promoted }

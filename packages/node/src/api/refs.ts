@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 
 /** A requested update. Omitted fields keep their values. */
 export interface RefRequest
-  extends Omit<RefWant, 'owner' | 'name' | 'root' | 'metadata' | 'ifRoot' | 'recoveryId'> {
+  extends Omit<RefWant, 'owner' | 'name' | 'root' | 'metadata' | 'ifRoot' | 'recoveryId' | 'promoted'> {
   /** The new root. 'same' keeps the present one, and undefined removes the ref. */
   root: CID | 'same' | undefined
   metadata?: Record<string, string>

@@ -115,7 +115,7 @@ async function claimStored(
 ): Promise<void> {
   const claim = { id: refId({ owner: shell.claimer.id, name }, shell.crypto.sha256), ...terms }
   try {
-    await batchWriter(shell, { ...claim, kind: 'ref', live: true, alone: false }, { minCopies })(blocks)
+    await batchWriter(shell, { ...claim, kind: 'ref', live: true }, { minCopies })(blocks)
   } catch (error) {
     await shell.claims.uploads.abandon(
       claim,

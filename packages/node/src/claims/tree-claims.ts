@@ -5,7 +5,6 @@ import { CID } from 'multiformats/cid'
 import { type CidSet, cidSet } from '../base/cid-set.ts'
 import { makeClaims } from '../blocks/claim-versions.ts'
 import { NOTHING } from '../blocks/dag.ts'
-import { getLocal } from '../blocks/local-read.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import type { DirectUploads } from '../shell/direct-uploads.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -40,7 +39,7 @@ const INHERITED_MAX = 1_000_000
 /** Blocks per batch sent to holders that lack them. Each has at most 2 MiB. */
 const SEND_BLOCKS = 8
 
-type ClaimTerms = Pick<Holding, 'kind' | 'id' | 'sequence' | 'live' | 'replicas' | 'alone'>
+type ClaimTerms = Pick<Holding, 'kind' | 'id' | 'sequence' | 'live' | 'replicas'>
 type GetBlock = (cid: CID) => Promise<Uint8Array>
 /** Resolves to undefined for an unreadable block that may be left out. */
 type FindBlock = (cid: CID) => Promise<Uint8Array | undefined>
@@ -51,11 +50,9 @@ type BatchWriter = (batch: readonly Pending[]) => Promise<unknown>
  * are skipped, like those that an upload has claimed. Returns the number of unreadable blocks left out.
  */
 export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promise<number> {
-  const { alone, incomplete } = holding
+  const { incomplete } = holding
   const isIncomplete = (root: Uint8Array) => incomplete.some((one) => equalBytes(one, root))
-  const getAnywhere: GetBlock = (cid) => shell.reads.get(cid)
-  // A single-voter ref waits for no other node: of its earlier roots it retains what is on this disk.
-  const get: GetBlock = alone ? (cid) => getLocal(shell, cid) : getAnywhere
+  const get: GetBlock = (cid) => shell.reads.get(cid)
   const missing = cidSet()
   const finder =
     (read: GetBlock, mayLack: (cid: CID) => boolean): FindBlock =>
@@ -75,13 +72,14 @@ export async function claimTrees(shell: TreeClaimsDeps, holding: Holding): Promi
   const inBases = await claimedBlocks(shell, unknown, claimed, findAny)
   const shared: CidSet = { ...inBases, has: (cid) => inBases.has(cid) || isUploaded(cid) }
   const inherited = isIncomplete(first) ? undefined : await blocksIn(shell, incomplete, findAny)
-  const find = finder(getAnywhere, (cid) => inherited?.has(cid) ?? true)
+  const find = finder(get, (cid) => inherited?.has(cid) ?? true)
   await claimBelow(shell, CID.decode(first), { shared, find, put: batchWriter(shell, holding, {}, find) })
   // An earlier state may have been collected, and must not get its root back from the tree cache.
-  const findCopy = finder(alone ? get : (cid) => shell.reads.uncached.get(cid), () => true)
-  const put: BatchWriter = alone
-    ? (batch) => claimLocally(shell, holding, batch)
-    : batchWriter(shell, holding, {}, findCopy)
+  const findCopy = finder(
+    (cid) => shell.reads.uncached.get(cid),
+    () => true
+  )
+  const put = batchWriter(shell, holding, {}, findCopy)
   for (const root of rest) await claimBelow(shell, CID.decode(root), { shared, find: findAny, put })
   return missing.size
 }
@@ -94,12 +92,12 @@ export function batchWriter(
   find: FindBlock = (cid) => shell.reads.get(cid)
 ): BatchWriter {
   const { ack = 'quorum', graceful = false, reserve = false, minCopies = false } = added
-  const { kind, id, sequence, live, replicas, alone } = holding
+  const { kind, id, sequence, live, replicas } = holding
   const claim = { kind, id, sequence, live, by: shell.claimer }
   const put = (blocks: readonly Pending[]) =>
     shell.uploads.put(uploadFor(holding), blocks, {
       replicas,
-      ack: alone ? 'one' : ack,
+      ack,
       claim,
       graceful,
       reserve,
@@ -108,8 +106,7 @@ export function batchWriter(
   return async (blocks) => {
     const uploads = shell.claims.uploads.clients.claimedFor(holding)
     const isNeeded = ({ cid, bytes }: Pending) => bytes !== undefined || !uploads.some((one) => one.has(cid))
-    const complete = uploads.length === 0 ? blocks : blocks.filter(isNeeded)
-    const batch = alone && !minCopies ? await claimLocally(shell, holding, complete) : complete
+    const batch = uploads.length === 0 ? blocks : blocks.filter(isNeeded)
     if (batch.length === 0) return
     const { absent } = await put(batch)
     // A new holder does not have the block yet, so it is sent as in any put.
@@ -130,7 +127,7 @@ export type LocalClaimsDeps = Parameters<typeof makeClaims>[0] & Pick<Shell, 'st
  */
 export async function claimLocally(
   shell: LocalClaimsDeps,
-  holding: Omit<ClaimTerms, 'alone'>,
+  holding: ClaimTerms,
   blocks: readonly Pending[],
   by?: Claimer
 ): Promise<Pending[]> {

@@ -73,7 +73,11 @@ export function createSafetyReporter(
   }
   return {
     async assess(without, recordsForecast = true) {
-      const [counted, names] = await Promise.all([countCopies(without), nameProblems(shell, without)])
+      const [counted, names, duplicates] = await Promise.all([
+        countCopies(without),
+        nameProblems(shell, without),
+        duplicateNames(shell)
+      ])
       const { tally } = counted
       const silent = [...new Set([...counted.silent, ...names.silent])]
       const isRepairDue = without === undefined && tally.short.length > 0
@@ -83,7 +87,7 @@ export function createSafetyReporter(
       const blocks = without === undefined ? await withUncounted(surveyed) : surveyed
       const report = withNames(withCatchUp(shell, blocks), [
         ...names.problems,
-        ...duplicateNames(shell),
+        ...duplicates,
         ...(blocks.nameProblems ?? [])
       ])
       const blockage = report.repairing.blocks > 0 ? await relayBlockage(shell) : undefined

@@ -66,6 +66,18 @@ export async function guardDraft(
 }
 
 /**
+ * A promotion may set a guarded bucket back, because its later versions are retained as a fork. The state
+ * that it continues has obeyed the bucket's rules.
+ */
+export async function guardPromotion(
+  shell: BucketGuardDeps,
+  { before, next }: Omit<DraftedUpdate, 'want'>
+): Promise<RefBody> {
+  const isFailover = before?.root !== undefined
+  return isFailover ? guardRefUpdate(before, next, true) : await withDerivedFields(shell, next)
+}
+
+/**
  * A bucket's settings are in its tree, so another root would drop its Deny or its default encryption.
  * @throws CairnError FORBIDDEN; NO_PROVIDER, WRONG_SECRET if it may have a policy that cannot be read
  */

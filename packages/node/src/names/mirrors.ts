@@ -24,14 +24,16 @@ import { parseCid, rootsOf } from '../claims/trees.ts'
 import type { MirrorFile, MirrorFiles } from '../home/mirror-files.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { NodeMirrors, NodeRefs } from '../shell/names.ts'
+import type { Siblings } from '../shell/people.ts'
 import type { Reads, RefName } from '../shell/reads.ts'
 import type { Runtime } from '../shell/runtime.ts'
 import { createReachedSet, freeRest, holdAll, type ReachedSet, type Walked } from './mirror-walk.ts'
-import { promote } from './promotion.ts'
+import { isFailover, promote } from './promotion.ts'
 
 interface MirrorsComponents extends Runtime {
   readonly reads: Reads
   readonly refs: NodeRefs
+  readonly siblings: Siblings
 }
 
 /** Minimum lag, ms, which bounds the polling rate. */
@@ -73,8 +75,8 @@ export function createNodeMirrors(shell: MirrorsComponents, files: MirrorFiles):
       shell.usable()
       const mirror = knownMirror(state, ref)
       const promotion = await promote(shell, mirror, request)
-      // The new ref has claimed the blocks, so the mirror's claims may end.
-      if (promotion.type === 'promoted') await endMirror(state, mirror.id)
+      // A copy takes the place of the mirror, and has claimed its blocks.
+      if (promotion.type === 'promoted' && !isFailover(ref, promotion.ref)) await endMirror(state, mirror.id)
       return promotion
     },
     perform: (action) => perform(state, action),

@@ -40,7 +40,7 @@ import { background } from '../shell/background.ts'
 import type { ReplicaChange } from '../shell/claims.ts'
 import type { RefUpdateOptions } from '../shell/names.ts'
 import type { RefName } from '../shell/reads.ts'
-import { guardDraft } from './bucket-guard.ts'
+import { guardDraft, guardPromotion } from './bucket-guard.ts'
 import { type NetworkPause, pauseFor } from './commit-pauses.ts'
 import { hasExpired } from './expiry.ts'
 import { retainForks } from './fork-pins.ts'
@@ -72,6 +72,7 @@ export async function setRef(
   }
   const want = wantOf(by.id, checkRefName(name), request)
   if (want.recover === true && name !== DIRECTORY_NAME) want.recoveryId = randomBytes(4).toString('hex')
+  want.promoted = updateOptions.promoted
   // A compare-and-swap on the sequence has lost to the first commit after its read, so no pause would help.
   const pause = want.ifSequence === undefined && want.recover !== true ? pauseFor(state, want) : undefined
   const result = await update(state, want, { crypto: by.crypto, ...updateOptions, pause })
@@ -185,7 +186,7 @@ async function runWriter(
       await updateOptions.pause?.renew()
       const draft = await draftOf(state, next.want, updateOptions)
       // Not in `draftOf`: a client with its own key refuses a draft with metadata that it has not requested.
-      if (draft.type === 'draft') draft.body = withTimes(draft, updateOptions)
+      if (draft.type === 'draft' && want.promoted === undefined) draft.body = withTimes(draft, updateOptions)
       next = onRefWriter(writer, { type: 'drafted', draft })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
@@ -212,6 +213,8 @@ export async function draftOf(
   const { draft } = await ask<'ref-drafted'>(state, { type: 'ref-draft', want })
   if (draft.type !== 'draft') return draft
   const before = draft.chain.at(-1)?.record
+  if (want.promoted !== undefined)
+    return { ...draft, body: await guardPromotion(state.shell, { before, next: draft.body }) }
   const empty = makesFirstClaims(state, want, draft)
     ? await approachFence(state.shell, want, before)
     : undefined

@@ -41,7 +41,7 @@ const from = z.object({
 const promotion = shapeOf<Promotion>()(
   z.discriminatedUnion('type', [
     z.object({ type: z.literal('promoted'), ref, from }),
-    z.object({ type: z.literal('draft'), body: hex, from })
+    z.object({ type: z.literal('draft'), body: hex, mirrored: hex, from })
   ])
 )
 
@@ -62,7 +62,7 @@ export const MIRROR_ROUTES = [
     run: ({ node, params, body }) => node.mirrors.add(refIn(params, node), body)
   }),
   route('promote-mirror', 'POST /v1/mirrors/:owner/:name/promote', {
-    summary: 'Promotes a mirror to an independent name.',
+    summary: 'Fails a name over to its mirror here, or makes a copy of the mirror under another name.',
     body: z.strictObject({ name: z.string().max(255).exactOptional(), owner: z.string().exactOptional() }),
     response: promotion,
     run({ node, params, body: { owner, ...rest } }) {

@@ -40,6 +40,8 @@ export interface RefUpdateOptions {
   claimGroup?: boolean
   /** The forks of an internal ref have been merged, so the update may resolve them. */
   hasMergedForks?: boolean
+  /** For a recovery: the record that it continues or copies, instead of the latest. */
+  promoted?: RefRecord
   /** The update comes from a restricted token. */
   restricted?: boolean | undefined
   /** Reports the progress of removing a name. */
@@ -162,7 +164,7 @@ export interface NodeMirrors {
   list(): MirrorView[]
   /** @throws NOT_FOUND */
   remove(ref: RefName): Promise<void>
-  /** Creates a new ref from the last complete root. @throws NOT_FOUND, BAD_REQUEST, BUSY */
+  /** Fails the ref over to the last complete root, or copies that. @throws NOT_FOUND, FORBIDDEN, BUSY */
   promote(ref: RefName, request?: PromoteRequest): Promise<Promotion>
   perform(action: Exclude<MirrorAction, { type: 'mirror-poll' }>): void
   /** Resumes the mirrors of the last run. */

@@ -59,8 +59,6 @@ export interface LoggedRoot {
 export interface Holding extends TreeClaims {
   /** Must be on disk before the first claim is made. The latest root is last. */
   readonly logged: readonly LoggedRoot[]
-  /** Whether this node is the ref's only voter. It then claims only what is on its own disk. */
-  readonly alone: boolean
   /**
    * Trees that may have lost blocks. The claims were lost with them, so a block that is stored again must be
    * claimed again, even if its tree is in `except`.
@@ -150,7 +148,6 @@ export function claimsToMake(
     roots: roots.filter((root) => includesRoot(claimed, root) || needsClaims(root) || !isReliable(root)),
     except: claimed.filter(isReliable),
     logged: [...others, ...current],
-    alone: facetsOf(record.metadata).soleVoter === claimer.self,
     incomplete
   }
 }
@@ -206,7 +203,6 @@ export function forkClaimsToMake(
     roots,
     except: [],
     logged: [...others, ...roots.map((root) => ({ root, sequence, replicas }))],
-    alone: false,
     incomplete: roots
   }
 }

@@ -10,7 +10,7 @@ import { majorityOf, type RefRecord } from './record.ts'
 
 type Group = readonly PeerId[]
 
-/** Whether the directory lists this ref. Pins and promoted mirrors are created without any quorum. */
+/** Whether the directory lists this ref. Pins and names with a sole voter are created without any quorum. */
 export function isListed(record: Pick<RefRecord, 'name' | 'metadata'>): boolean {
   return recordType(record) !== 'pin' && facetsOf(record.metadata).soleVoter === undefined
 }

@@ -10,6 +10,7 @@ import { DATA_LIMITS as LIMITS } from '../../base/limits.ts'
 import { holders } from '../../placement/placement.ts'
 import type { PlacementMember } from '../../placement/rendezvous.ts'
 import { hasValidAncestry, newBallot } from './ballot.ts'
+import { guardRefUpdate } from './bucket-guard.ts'
 import { draftRef, type RefWant } from './draft.ts'
 import { emptyEntry, type KnownRef, mergeEntry } from './entry.ts'
 import {
@@ -43,9 +44,9 @@ export function draftProblem(
   mergeEntry(entry, chain)
   const { replicas, electorate } = body
   const draft = draftRef(entry, want, { network, replicas, electorate: () => electorate })
-  return draft.type === 'draft'
-    ? firstDifference(body, draft.body)
-    : `a new record, but the expected result is: ${draft.type}`
+  if (draft.type !== 'draft') return `a new record, but the expected result is: ${draft.type}`
+  // The node has checked the rules of a guarded bucket, and says so in the metadata.
+  return firstDifference(body, guardRefUpdate(draft.chain.at(-1)?.record, draft.body, true))
 }
 
 interface DraftEvidence {

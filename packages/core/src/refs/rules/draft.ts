@@ -7,7 +7,7 @@ import type { KnownRef, RefEntry } from './entry.ts'
 import { isContested } from './finality.ts'
 import { asMaintenance, hasSeenLastWrite } from './last-write.ts'
 import { facetsOf, recordType } from './meaning.ts'
-import { metadataAfter } from './promotion.ts'
+import { copiedState, metadataAfter } from './promotion.ts'
 import {
   compareRefs,
   HISTORY_MAX,
@@ -60,6 +60,8 @@ export interface RefWant extends RefUpdateOptions {
   anew?: boolean | undefined
   /** Eight random hexadecimal digits, which tell this recovery from one on the other side of a partition. */
   recoveryId?: string | undefined
+  /** For a recovery: the record of a mirror, which it continues or copies (`promotion.ts`). */
+  promoted?: RefRecord | undefined
 }
 
 export type Draft =
@@ -205,10 +207,11 @@ function historyOf(before: RefRecord | undefined, predecessors: readonly RefReco
 }
 
 function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): Draft {
-  const known = [...entry.rivals, ...(entry.best === undefined ? [] : [entry.best])]
-  const before = entry.best?.record ?? proposalToRecover(entry)
+  const before = want.promoted ?? entry.best?.record ?? proposalToRecover(entry)
   if (before === undefined) return { type: 'absent' }
-  const epoch = known.reduce((max, { record }) => Math.max(max, record.epoch), 0) + 1
+  if (before.id !== entry.id) return draftCopy(entry, before, want, context)
+  const known = bestAndRivals(entry)
+  const epoch = epochAfter([before, ...known.map(({ record }) => record)])
   const sequence = before.sequence + 1
   // All records of a pin have one root, so its recoveries need not be told apart.
   const id = recordType(before) === 'pin' ? undefined : want.recoveryId
@@ -217,6 +220,42 @@ function draftRecovery(entry: RefEntry, want: RefWant, context: DraftContext): D
   const body = bodyOf(want, context, { before: { ...before, metadata }, predecessors: [before], sequence })
   // The recovery builds on `before`. Any other committed record from this sequence on is a fork.
   return { type: 'draft', body: { ...body, epoch, since: sequence, voters: [body.electorate] }, chain: known }
+}
+
+/** A recovery that creates a name with the state of another. It may continue the records of a removed one. */
+function draftCopy(entry: RefEntry, original: RefRecord, want: RefWant, context: DraftContext): Draft {
+  const { best } = entry
+  if (best?.record.root !== undefined) return { type: 'moved', best }
+  const known = bestAndRivals(entry)
+  const epoch = epochAfter(known.map(({ record }) => record))
+  const sequence = (best?.record.sequence ?? 0) + 1
+  const state = copiedState(original)
+  const { recoveryId: id } = want
+  const former = best?.record.metadata ?? []
+  const inherited = id === undefined ? former : withRecovery(former, { epoch, since: sequence, id })
+  const electorate = context.electorate(state.replicas)
+  const body: RefBody = {
+    ...state,
+    network: context.network,
+    owner: want.owner,
+    name: want.name,
+    epoch,
+    since: sequence,
+    sequence,
+    predecessors: best === undefined ? [] : [best.record.hash],
+    electorate,
+    voters: [electorate],
+    metadata: metadataAfter(inherited, { metadata: state.metadata, share: true })
+  }
+  return { type: 'draft', body, chain: known }
+}
+
+function bestAndRivals({ best, rivals }: RefEntry): KnownRef[] {
+  return best === undefined ? [...rivals] : [...rivals, best]
+}
+
+function epochAfter(records: readonly RefRecord[]): number {
+  return records.reduce((max, { epoch }) => Math.max(max, epoch), 0) + 1
 }
 
 /** The latest proposal. A creation goes before its own withdrawal, so that a recovery keeps the data. */

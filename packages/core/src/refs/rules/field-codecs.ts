@@ -171,6 +171,7 @@ export const COMMON_CODECS: Codecs<CommonFields> = {
       fork.type === 'record' ? fork.hashPrefix : `${fork.branch}:${fork.sequence.toString(POSITION_RADIX)}`
   ),
   soleVoter: plainText('alone'),
+  isHandedOver: flag('handed-over'),
   inlineSequence: decimal('inline')
 }
 

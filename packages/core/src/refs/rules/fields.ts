@@ -129,8 +129,10 @@ export interface CommonFields {
   setBack: { readonly epoch: number; readonly rootEnd: string }
   /** The latest first (`forks.ts`). */
   resolvedForks: readonly ResolvedFork[]
-  /** The only voter of a promoted mirror, until its owner shares it (`promotion.ts`). */
+  /** The only voter of a name with a lineage (`promotion.ts`), until its owner shares it. */
   soleVoter: PeerId
+  /** On the removal of such a name: it continues under the network's key. */
+  isHandedOver: true
   /** The record with this sequence was proposed together with its blocks (`migrations/inline-records.ts`). */
   inlineSequence: number
 }

@@ -1,55 +1,56 @@
 /**
- * Promotion of a mirror: its last complete root becomes a new ref under another key or name. The mirror's
- * node is the only voter, so no other node is needed. Every later record inherits the metadata that names the
- * original ref and, until the owner shares the ref, the single voter.
+ * Promotion of a mirror: a forced recovery that continues the mirror's record instead of the latest one
+ * (`draft.ts`). Later records are then forks. Under another name or key the recovery creates a copy, and
+ * needs no quorum either: whatever the offline nodes have under that name becomes a fork too.
  */
 
-import type { PeerId } from '../../base/block.ts'
-import { encodeFields, isFieldKey, metadataEntries } from './metadata.ts'
+import type { FieldName } from './fields.ts'
+import { isFieldKey } from './metadata.ts'
 import { METADATA_MAX, type RefBody, type RefMetadata, type RefRecord } from './record.ts'
 import { keptRoots } from './retention.ts'
 
-/** Prefix of the metadata keys that describe a ref's origin. */
+/** Prefix of the metadata keys by which stored names record that a promotion gave them a key of their own. */
 export const LINEAGE_PREFIX = 'promoted.'
 
-export interface Promotion {
-  owner: PeerId
-  name: string
-  /** The node that has the complete root. */
-  self: PeerId
-  from: RefRecord
-  /** Metadata about the original ref and its later updates. The keys begin with `LINEAGE_PREFIX`. */
-  lineage: RefMetadata
-}
+/** The fields that refer to the earlier records of a ref, and would be wrong in any other ref. */
+export const HISTORY_FIELDS: readonly FieldName[] = [
+  'replaced',
+  'lastWrite',
+  'damage',
+  'acceptedLosses',
+  'recoveries',
+  'resolvedForks',
+  'setBack',
+  'soleVoter',
+  'inlineSequence',
+  'restated',
+  'checked',
+  'dedup',
+  'lastEdit',
+  'horizon',
+  'log'
+]
 
-/**
- * The sequence given to the original ref's roots in the new history, so that they rank below all new records.
- */
+/** The sequence of the original's earlier roots in the history of a copy. It ranks below all records. */
 const INHERITED_SEQUENCE = 0
 
-/** The first record of a promoted ref, to be signed by its owner. */
-export function promotedBody({ owner, name, self, from, lineage }: Promotion): RefBody {
-  const { network, root, replicas, lifetimeMs, keep, metadata } = from
-  const entries = [...lineage, ...metadataEntries(encodeFields({ soleVoter: self }))]
-  const rest = metadata.filter(({ key }) => !isInherited(key)).slice(0, METADATA_MAX - entries.length)
-  const [, ...earlier] = keptRoots(from)
-  return {
-    network,
-    owner,
-    name,
-    root,
-    replicas,
-    lifetimeMs,
-    keep,
-    epoch: 0,
-    since: 1,
-    sequence: 1,
-    predecessors: [],
-    history: earlier.map((past) => ({ sequence: INHERITED_SEQUENCE, root: past })),
-    electorate: [self],
-    voters: [[self]],
-    metadata: [...rest, ...entries]
-  }
+/** What a copy takes from the original: the roots that it retains, and its settings. */
+export function copiedState(
+  original: RefRecord
+): Pick<RefBody, 'root' | 'history' | 'replicas' | 'lifetimeMs' | 'keep' | 'metadata'> {
+  const { root, replicas, lifetimeMs, keep } = original
+  const history = keptRoots(original)
+    .slice(1)
+    .map((past) => ({ sequence: INHERITED_SEQUENCE, root: past }))
+  const metadata = original.metadata.filter(
+    ({ key }) => !isFieldKey(key, ...HISTORY_FIELDS) && !key.startsWith(LINEAGE_PREFIX)
+  )
+  return { root, history, replicas, lifetimeMs, keep, metadata }
+}
+
+/** Whether a promotion has created this name under a key of its own, beside the name that was mirrored. */
+export function hasLineage({ root, metadata }: Pick<RefBody, 'root' | 'metadata'>): boolean {
+  return root !== undefined && metadata.some(({ key }) => key.startsWith(LINEAGE_PREFIX))
 }
 
 function isInherited(key: string): boolean {
