@@ -42,6 +42,11 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
   'restore --delete': 'restore --delete',
   'restore --yes': 'restore --delete --yes',
   'restore --wait': 'restore-in-turns',
+  'mirror add': 'add-mirror',
+  'mirror add --lag': 'add-mirror',
+  'mirror rm': 'remove-mirror',
+  'mirror promote': 'promote',
+  'mirror promote --name': 'promote-copy',
   'backup schedule': 'schedule',
   'backup schedule --name': 'schedule',
   'backup schedule --every': 'schedule',
@@ -142,8 +147,10 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
     ...flags('ref set', 'if-seq if-match settle'),
     's3 quota'
   ],
-  'a mirror has copies outside the placement, which the oracle would count as replicas; see mirrors.ts': [
-    ...list('mirror add, mirror rm, mirror promote, ref share')
+  'it needs readers that keep a name busy, a second network or a name of an old release; see mirrors.ts': [
+    ...flags('mirror add', 'auto lease'),
+    ...flags('mirror promote', 'network to capacity'),
+    'ref share'
   ],
   'it needs a source that the simulation lacks: an S3 server, a CAR file or the data of an old release': [
     ...list('import, car import, key adopt')
@@ -165,7 +172,7 @@ export const NEUTRAL: readonly string[] = [
     config show, service install, service remove, service status, token add, token ls, token rm,
     origin add, origin ls, origin rm, usage, store export, version`),
   ...list(`--home, --node, --trust, --json, --quiet, --timeout, --no-direct, --no-color, --version, rm --yes,
-    trash purge --yes, expel --yes, share --at, gc --dry-run, leave --dry-run`),
+    trash purge --yes, expel --yes, share --at, gc --dry-run, leave --dry-run, mirror add --wait`),
   ...flags('put', 'digests expect receipts no-cache verbose only-cid strict hidden exclude preserve'),
   ...flags('backup run', `dry-run no-cache ${FILE_READING}`),
   ...flags('backup schedule', `no-cache before after ping unset ${FILE_READING}`),

@@ -11,6 +11,7 @@ import { corruptBlock } from './corruption.ts'
 import { replaceKey, useNewKey } from './key-replacement.ts'
 import { restoreInTurns } from './locked-restore.ts'
 import { checkLocksHold } from './locks.ts'
+import { playMirrorFault } from './mirrors.ts'
 import { isEverybodyOn, isSound, membersOf, type Role, type Run, workersOf } from './run.ts'
 import { playSleepFault, WAKE_UP_MS } from './sleep-faults.ts'
 import { type Fault, SMALL_CAPACITY, type TimedCrash } from './steps.ts'
@@ -244,6 +245,13 @@ export async function playFault(run: Run, index: number, fault: Fault, wasSteady
       return await rebuildIndex(host)
     case 'split':
       return await split(run, role)
+    case 'add-mirror':
+    case 'cut-mirror':
+    case 'promote':
+    case 'promote-copy':
+    case 'remove-mirror':
+      run.isCalm = isCalm
+      return await playMirrorFault(run, role, fault)
     case 'outstay-lease':
       return await outstayLease(run, host)
     default:

@@ -1,12 +1,13 @@
 /**
  * The plan of a seed: a network, and some episodes. Each seed leaves out some kinds of work, so that the
- * others meet more often (swarm testing, Groce et al. 2012). The last episode is about a command that
+ * others meet more often (swarm testing, Groce et al. 2012). The fourth episode is about a command that
  * deletes or replaces data, and meets whatever the others have left.
  */
 import { createRandom, type Random } from '../machine/random.ts'
 import { destructiveEpisodesOf } from './destructive-episodes.ts'
-import { type Draws, doWork, OVERLAP_GAPS_MS } from './episode-parts.ts'
+import { type Draws, doWork, type Episode, OVERLAP_GAPS_MS } from './episode-parts.ts'
 import { episodesOf } from './episodes.ts'
+import { mirrorEpisodesOf } from './mirror-episodes.ts'
 import {
   BACKUP,
   FOLDERS,
@@ -22,6 +23,8 @@ import { drawVariant } from './variants.ts'
 import { drawFrom, type Weighted } from './weighted.ts'
 
 const EPISODES = 4
+/** The share of the plans that get one more episode, with a mirror. Full disks have no space for one. */
+const MIRROR_SHARE = 0.15
 /** The share of the kinds of work that a seed uses. */
 const WORK_SHARE = 0.6
 /** Objects below 16 KiB travel with their commit, those up to 128 KiB may, and larger ones never do. */
@@ -161,16 +164,20 @@ export function drawPlan(seed: number, episodes = EPISODES): Plan {
       doWork(drawFrom(kindsOfWork, random)(random), on)
     )
   const anyNode = () => random.below(network.nodes.length)
-  const steps = Array.from({ length: episodes }, (_, index) => {
+  const drawEpisode = (choices: Weighted<Episode>) => {
     // The first node stays on at night, so another must be the one that writes.
     const node = anyNode() || 1
-    const choices = index === EPISODES - 1 ? destructiveEpisodesOf(network) : episodesOf(network)
     const episode = drawFrom(choices, random)({ random, network, work })
     return episode.map(({ on, ...action }) => ({
       ...action,
       node: on === 'any' ? anyNode() : on === 'this' ? node : 0
     }))
-  })
+  }
+  const steps = Array.from({ length: episodes }, (_, index) =>
+    drawEpisode(index === EPISODES - 1 ? destructiveEpisodesOf(network) : episodesOf(network))
+  )
+  const hasMirror = episodes === EPISODES && createRandom(`${seed} mirror`).fraction() < MIRROR_SHARE
+  if (hasMirror && network.fullPercent === undefined) steps.push(drawEpisode(mirrorEpisodesOf(network)))
   return {
     seed,
     network,

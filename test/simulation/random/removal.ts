@@ -2,6 +2,7 @@
 import type { Host } from '../scenario/host.ts'
 import { EXIT } from './exit-codes.ts'
 import { listTargets } from './listings.ts'
+import { removeMirror } from './mirrors.ts'
 import { deletionOf } from './objects.ts'
 import { isMadeByUser, listPins, removePin } from './pins.ts'
 import { checkRetained } from './retention.ts'
@@ -15,6 +16,7 @@ const MAY_BE_ABSENT = { exit: [0, EXIT.notFound] }
 /** The names go first, because pins, links and the other person's backup must not depend on them. */
 export async function removeEverything(run: Run, host: Host): Promise<void> {
   const { ledger, histories } = run.oracle
+  await removeMirror(run)
   for (const [name, machine] of run.schedules)
     if (membersOf(run).includes(machine)) await machine.cairn(`backup unschedule ${name}`, MAY_BE_ABSENT)
   for (const name of new Set([...namesOf(run), ...run.otherBackups])) await removeName(run, host, name)

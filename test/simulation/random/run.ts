@@ -73,6 +73,8 @@ export interface Run {
   mayBeUnlocked: boolean
   /** The node that has forced a recovery while the others were running. */
   splitOff: Host | undefined
+  /** The run's mirror, and the epoch into which it has failed its name over. */
+  mirror: { readonly host: Host; readonly name: string; epoch?: number } | undefined
   /** Whether something has happened after which the manual advises `fsck --repair`. */
   mayLeakClaims: boolean
 }
@@ -140,6 +142,7 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     hasRaisedFactor: false,
     mayBeUnlocked: false,
     splitOff: undefined,
+    mirror: undefined,
     mayLeakClaims: false
   }
   for (const role of roles) registerHost(run, role)

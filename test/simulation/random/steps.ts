@@ -192,8 +192,13 @@ export type SleepFault =
   | { type: 'change-shift' }
   | { type: 'reboot' | 'wake' | 'oversleep' | 'forget-sleeper' }
 
+/** All but the first concern the mirror that it has added. `cut-mirror` cuts the line of its node. */
+export type MirrorFault =
+  { type: 'add-mirror'; name: string } | { type: 'cut-mirror' | 'promote' | 'promote-copy' | 'remove-mirror' }
+
 export type Fault =
   | SleepFault
+  | MirrorFault
   | { type: Crash | 'shut-down' | 'go-away' | 'night' | 'dawn' | 'morning' | 'cut-line' | 'new-address' }
   | { type: 'disk-full' | 'disk-error' | 'lose-disk' | 'lose-store' | 'snapshot' | 'restore-snapshot' }
   | { type: 'leave'; crash?: TimedCrash | undefined }
