@@ -9,6 +9,7 @@ const PACKAGES = new URL('../../packages/', import.meta.url)
 /** The source of each entry point. `tsconfig.json` beside this file lists them too. */
 const ENTRY_POINTS = {
   'cairn-client': 'client/src/index.ts',
+  'cairn-client/blockstore': 'client/src/blockstore.ts',
   'cairn-client/keyv': 'client/src/keyv.ts',
   'cairn-client/unstorage': 'client/src/unstorage.ts',
   'cairn-store': 'cli/src/library.ts'

@@ -1,12 +1,13 @@
 /**
  * esbuild bundle of Cairn's packages and all pure JavaScript libraries, at their locked versions. Native
- * addons remain dependencies, because they differ by platform.
+ * addons remain dependencies, because they differ by platform, and so does `multiformats`.
  */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { builtPage } from '@cairn/page'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { direct } from './direct.ts'
+import { ALL_OF_MULTIFORMATS, bundleCid, externalCid } from './multiformats.ts'
 
 /** Native addons, left out of the bundle. The second is optional and has a JavaScript fallback. */
 const NATIVE = ['classic-level/binding.js', '@napi-rs/blake-hash']
@@ -105,8 +106,9 @@ export async function bundle(root: string, folder: string): Promise<string> {
         'refuse-old': source('cli/src/refuse-old.ts')
       },
       outdir: join(folder, 'dist', 'code'),
-      plugins: [page, ...(node.plugins ?? [])]
+      plugins: [page, externalCid, ...(node.plugins ?? [])]
     }),
+    bundleCid(root, join(folder, 'dist', 'code')),
     bundleForWeb(root, folder),
     // The web UI is embedded as text. This build only lists its inputs, for their licences.
     build({
@@ -136,11 +138,19 @@ function bundleForWeb(root: string, folder: string) {
     ...common,
     // Separate entry points, so that a web page need not load the recovery phrase word list.
     entryPoints: Object.fromEntries(
-      ['index', 'unstorage', 'keyv', 'client', 'encryption/phrase', 'encryption/link', 'names/keys'].map(
-        (name) => [name, join(root, 'packages/client/src', `${name}.ts`)]
-      )
+      [
+        'index',
+        'unstorage',
+        'keyv',
+        'blockstore',
+        'client',
+        'encryption/phrase',
+        'encryption/link',
+        'names/keys'
+      ].map((name) => [name, join(root, 'packages/client/src', `${name}.ts`)])
     ),
     splitting: true,
+    external: ALL_OF_MULTIFORMATS,
     plugins: [direct({ root, indexes: ['core', 'blocks'], forPages: true })],
     outdir: join(folder, 'dist', 'web'),
     absWorkingDir: root,
@@ -159,6 +169,7 @@ export async function bundleClient(root: string, folder: string): Promise<string
       outdir: join(folder, 'dist', 'code'),
       platform: 'node',
       target: 'node26',
+      external: ALL_OF_MULTIFORMATS,
       lineLimit: LINE_CHARS
     }),
     bundleForWeb(root, folder)

@@ -11,8 +11,11 @@ type Manifest = Record<string, unknown>
 export function manifest(root: string, repository: string | undefined): Manifest {
   const own = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as Manifest
   const { private: _, packageManager, scripts, files, ...published } = own
+  const dependencies = own.dependencies as Record<string, string>
   return {
     ...published,
+    // With an exact version, an application with a later one would get a second class of CIDs.
+    dependencies: { ...dependencies, multiformats: `^${dependencies.multiformats}` },
     ...(repository && {
       repository: { type: 'git', url: repository },
       homepage: `${homeOf(repository)}#readme`

@@ -32,7 +32,8 @@ export function copyTypes(root: string, folder: string, entry: string): void {
     const lib = text.includes('PromiseWithResolvers') ? NEEDED_LIB : ''
     writeFileSync(to, lib + text.replace(/^\/\/# sourceMappingURL=.*$/m, ''))
   }
-  for (const store of ['unstorage', 'keyv']) copy(join(packages, 'client', 'dist', `${store}.d.ts`))
+  for (const store of ['unstorage', 'keyv', 'blockstore'])
+    copy(join(packages, 'client', 'dist', `${store}.d.ts`))
   copy(join(packages, entry))
 }
 

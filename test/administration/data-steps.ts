@@ -1,6 +1,8 @@
 /** Steps that store, name and remove data. Each has names of its own, or a prefix in a busy bucket. */
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { cidOf } from '@cairn/blocks'
+import { cairnBlockstore } from '@cairn/client/blockstore'
 import { EXIT } from '../../packages/cli/test/support/internals.ts'
 import type { Steps } from './operator.ts'
 
@@ -61,6 +63,13 @@ export const DATA_STEPS: Steps = {
     await remove('trash purge busy --yes')
     await request('POST', '/v1/buckets/busy/move', { from: 'trashed/back', to: 'trashed/moved' })
     expected.set('busy/trashed/moved', 'back'.repeat(50))
+  },
+  async 'a blockstore in a busy bucket'({ client, expected }) {
+    const store = cairnBlockstore(client, 'busy')
+    const [kept, deleted] = [Buffer.from('a kept block'), Buffer.from('a deleted block')]
+    await Promise.all([kept, deleted].map((bytes) => store.put(cidOf(bytes), bytes)))
+    await store.delete(cidOf(deleted))
+    expected.set(`busy/${cidOf(kept)}`, `${kept}`)
   },
   async encryption({ client, expected, tree, retry, run, url }) {
     const { path, expectAt } = await tree('private')

@@ -13,6 +13,8 @@ const TOOLS = new Set([
   'esbuild',
   'typescript',
   '@types/aws4',
+  'chai', // this and the next are imported by test/client/support/aegir-chai.js
+  'chai-as-promised',
   '@types/node',
   '@types/multicast-dns'
 ])

@@ -58,6 +58,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/names/horizon.ts',
     'node/names/pins.ts',
     'node/names/state-pins.ts',
+    'node/routes/batches.ts',
     'node/routes/buckets.ts',
     'node/upload.ts'
   ],

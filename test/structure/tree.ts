@@ -56,6 +56,7 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'text',
     'dag',
     'digests',
+    'blockstore',
     'bucket',
     'tree',
     'encryption',
@@ -88,7 +89,17 @@ export const MODULES: Readonly<Record<string, readonly string[]>> = {
     'in-process'
   ],
   gateway: ['migrations', 'http', 's3', 'import', 'web', 'routes'],
-  client: ['migrations', 'nodes', 'download', 'encryption', 'names', 'upload', 'history', 'summary'],
+  client: [
+    'migrations',
+    'nodes',
+    'download',
+    'encryption',
+    'names',
+    'upload',
+    'blockstore',
+    'history',
+    'summary'
+  ],
   page: [
     'text',
     'state',

@@ -4,6 +4,17 @@ export { DEFAULT_DIGESTS } from '#digests'
 export { digest, loadHash } from '#hash'
 export { recordGarbage, setYoung } from '#young'
 export type * from './api.ts'
+export { untilAborted } from './blockstore/abort.ts'
+export {
+  type BlockBytes,
+  type BlockOperations,
+  type Blockstore,
+  type BlockstoreCallOptions,
+  type BlockstorePair,
+  blockstoreOver,
+  type Many
+} from './blockstore/interface.ts'
+export * from './bucket/batch-limits.ts'
 export {
   checkAcceptsPlaintext,
   hasBindingSettings,

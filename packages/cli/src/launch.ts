@@ -9,6 +9,9 @@ import { newerNode, runOn } from './local/node-fallback.ts'
 import { tooOldText } from './local/node-version.ts'
 import { hideInvite } from './local/process-title.ts'
 
+/** The imports that `scripts/pack/multiformats.ts` leaves in the bundle. */
+const CID_MODULES = ['multiformats/cid', 'multiformats/hashes/digest']
+
 function launch(): void {
   hideInvite(process.argv.slice(2))
   const tooOld = tooOldText('cairn')
@@ -31,15 +34,17 @@ function launch(): void {
 
 /**
  * Resolves sibling modules directly. Node would check about a hundred files for symlinks and module type,
- * which costs a tenth of the startup time.
+ * which costs a tenth of the startup time. The library shares its CID class with the application, but the CLI
+ * takes a bundled copy, which loads faster and is the only one in the executable.
  */
 function findAtOnce(): void {
   const folder = new URL('.', import.meta.url).href
   module.registerHooks({
     resolve(specifier, context, next) {
       const { parentURL: parent } = context
-      if (!specifier.startsWith('./') || !parent?.startsWith(folder)) return next(specifier, context)
-      return { url: new URL(specifier, parent).href, format: 'module', shortCircuit: true }
+      const path = CID_MODULES.includes(specifier) ? './multiformats.js' : specifier
+      if (!path.startsWith('./') || !parent?.startsWith(folder)) return next(specifier, context)
+      return { url: new URL(path, parent).href, format: 'module', shortCircuit: true }
     }
   })
 }

@@ -14,6 +14,7 @@ import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from
 import { storedSpelling } from './download/unicode-paths.ts'
 import { createDecryptingReader, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
+import { bucketWithBlocks } from './lazy-blocks.ts'
 import { lazyBlocksByUrl } from './lazy-by-url.ts'
 import { lazyHistory } from './lazy-history.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
@@ -35,8 +36,7 @@ import { createNodes, type Fetch, type Nodes, type Post } from './nodes/nodes.ts
 import { receiveBuffers } from './nodes/receive-buffers.ts'
 import type { DagStatus, NodeStatus, Signalled } from './nodes/types.ts'
 import { wait } from './nodes/wait.ts'
-import { checkClientOptions, withCheckedBucket, withCheckedOptions } from './options.ts'
-import { createBucket } from './upload/bucket.ts'
+import { checkClientOptions, withCheckedOptions } from './options.ts'
 import { type PutDependencies, putCar, putFile, putTree } from './upload/importer.ts'
 import { expandNaming } from './upload/naming.ts'
 import { asPut } from './upload/put.ts'
@@ -200,7 +200,7 @@ export function clientOver(
       }
     },
     refs: { ...userRefs, ...lazyHistory({ refs: userRefs, pins, trash, fetchBlock, contents }) },
-    bucket: (name) => withCheckedBucket(createBucket({ ...deps, refs: readable }, name)),
+    bucket: (name) => bucketWithBlocks({ ...deps, refs: readable }, name),
     trash,
     mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
     async kept(name, options = {}) {

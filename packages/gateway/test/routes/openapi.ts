@@ -130,6 +130,12 @@ const SAMPLES: Samples = (reported) => ({
   salvage: { body: { name: 'objects', discardRanges: true } },
   'bucket-usage': { path: { name: 'objects' } },
   objects: { path: { name: 'objects' } },
+  'put-values': {
+    path: { name: 'objects' },
+    body: { values: [{ key: 'a', cid: CID_TEXT, bytes: BLOCK.toBase64() }] }
+  },
+  'look-up-keys': { path: { name: 'objects' }, body: { keys: ['a', 'b'], withBytes: true } },
+  'delete-keys': { path: { name: 'objects' }, body: { keys: [{ key: 'a', modifiedMs: 1 }] } },
   'change-encrypted-object': { path: { name: 'objects' }, body: { request: 'AAAA' }, status: 400 },
   'import-bucket': { path: { name: 'copy' }, body: { source: {} }, status: 400 },
   'bucket-settings': { path: { name: 'objects' } },

@@ -96,13 +96,20 @@ const SENDS = [
   'POST /v1/uploads/:id/keep',
   'POST /v1/uploads/:id/end'
 ]
+const LOOKUP = 'POST /v1/buckets/:name/batch/get'
 const BY_CID = ['POST /v1/prove/:cid', 'POST /v1/content/:cid', 'POST /v1/encrypted-thumbnails/:id']
 /** The listing has only the token's names: see test/client/read-scope.ts. */
 const OF_ANY_NAME = ['GET /v1/refs', 'POST /v1/blocks', 'POST /v1/content/:cid']
 /** The routes that a token with one permission opens. It must open no other. */
 const OPENED: Record<Right, string[]> = {
-  read: [...ANY, ...READS.map((path) => `GET ${path}`), 'POST /v1/blocks', ...BY_CID],
-  'read:photos': [...ANY, ...OF_ANY_NAME, 'GET /v1/refs/:owner/:name', 'GET /v1/buckets/:name/objects'],
+  read: [...ANY, ...READS.map((path) => `GET ${path}`), 'POST /v1/blocks', LOOKUP, ...BY_CID],
+  'read:photos': [
+    ...ANY,
+    ...OF_ANY_NAME,
+    'GET /v1/refs/:owner/:name',
+    'GET /v1/buckets/:name/objects',
+    LOOKUP
+  ],
   'read:photo': [...ANY, ...OF_ANY_NAME],
   put: [
     ...ANY,
@@ -124,6 +131,8 @@ const OPENED: Record<Right, string[]> = {
     'GET /v1/loss-token',
     'POST /v1/buckets/:name/restore',
     'POST /v1/buckets/:name/move',
+    'POST /v1/buckets/:name/batch/put',
+    'POST /v1/buckets/:name/batch/delete',
     'GET /v1/buckets/:name/objects'
   ],
   // The last four routes refuse all but additions themselves: see test/client/add-only.ts.

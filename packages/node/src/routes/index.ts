@@ -1,5 +1,6 @@
 /** The routes that need only a node, and the parts from which the gateway defines its own. */
 import { ACCESS_ROUTES } from './access.ts'
+import { BATCH_ROUTES } from './batches.ts'
 import { BUCKET_ROUTES } from './buckets.ts'
 import { FAILOVER_ROUTES } from './failover.ts'
 import { LOCK_ROUTES } from './locks.ts'
@@ -47,6 +48,7 @@ export const SHARED_ROUTES = [
   ...MIRROR_ROUTES,
   ...BUCKET_ROUTES,
   OBJECTS_ROUTE,
+  ...BATCH_ROUTES,
   ...TRASH_ROUTES,
   ...LOCK_ROUTES,
   ...ACCESS_ROUTES

@@ -13,10 +13,11 @@ import { cid, flag, number, text } from './schemas.ts'
 /** Entries per response, as in S3. */
 const PAGE_MAX = 1_000
 
-const entry = z.union([
-  z.looseObject({ key: text, cid, size: number, etag: text, modifiedMs: number }),
-  z.object({ prefix: text })
-])
+export const OBJECT = z.looseObject({ key: text, cid, size: number, etag: text, modifiedMs: number })
+export const KIND = z
+  .enum(['plain', 'encrypted', 'other'])
+  .describe('unless it is plain, read the name and its blocks')
+const entry = z.union([OBJECT, z.object({ prefix: text })])
 
 export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
   summary: 'Looks up a key of a plain bucket in a private network, or lists its keys.',
@@ -33,9 +34,7 @@ export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
       .describe(`at most ${PAGE_MAX} are returned; a token that may only write must pass 0`)
   }),
   response: z.object({
-    kind: z
-      .enum(['plain', 'encrypted', 'other'])
-      .describe('unless it is plain, read the name and its blocks'),
+    kind: KIND,
     entries: z.array(entry).optional(),
     more: flag.optional(),
     defaultEncryption: text.optional().describe('with a limit of 0: set if only S3 may upload to the bucket')
@@ -59,7 +58,7 @@ export const OBJECTS_ROUTE = route('objects', 'GET /v1/buckets/:name/objects', {
 })
 
 /** The keys of an encrypted bucket stay secret, even if this node can decrypt them. */
-async function openPlain(
+export async function openPlain(
   node: NodeContext['node'],
   name: string
 ): Promise<OpenBucket | 'encrypted' | 'other'> {

@@ -1,0 +1,139 @@
+/**
+ * Batched access to the values of a bucket. One request serves many keys of a plain bucket in a private
+ * network. Large values, and writes to any other bucket, take the bucket's calls for single keys.
+ */
+import {
+  BATCH_KEYS_MAX,
+  BATCH_VALUE_BYTES_MAX,
+  checkReadableObject,
+  cidOf,
+  objectReader,
+  parseCid,
+  textOfCid
+} from '@cairn/blocks'
+import { toRefName } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import { getFile } from '../download/get.ts'
+import { jsonPost } from '../nodes/nodes.ts'
+import type { BucketDependencies } from '../upload/bucket.ts'
+import { createBucketReads } from '../upload/bucket-reads.ts'
+import { type Found, openTree } from '../upload/bucket-tree.ts'
+import type { Bucket } from '../upload/bucket-types.ts'
+import { batched } from './batching.ts'
+
+/** Concurrent writes of single keys. Each put is an upload, of which a node admits 64. */
+const SINGLE_WRITES_MAX = 16
+
+type Signal = AbortSignal | undefined
+
+export interface Value {
+  key: string
+  /** Of the bytes, with the raw codec and SHA-256. */
+  cid: CID
+  bytes: Uint8Array
+}
+
+export interface Values {
+  info(key: string, signal: Signal): Promise<Found | undefined>
+  /** The bytes, verified against the CID of their file. */
+  get(key: string, signal: Signal): Promise<{ cid: CID; bytes: Uint8Array } | undefined>
+  put(value: Value, signal: Signal): Promise<void>
+  delete(key: string, signal: Signal): Promise<void>
+}
+
+/** `bytes` is in base64, and not verified yet. */
+type Entry = Found & { bytes?: string }
+
+interface BatchResponse {
+  kind: string
+  entries?: (Omit<Entry, 'cid'> & { cid: string })[]
+}
+
+export function createValues(deps: BucketDependencies, name: string, bucket: Bucket): Values {
+  const { nodes, refs, encryption, reader } = deps
+  const reads = createBucketReads(deps, name)
+  const path = `/v1/buckets/${encodeURIComponent(toRefName(name))}/batch`
+
+  /** Undefined unless the bucket is plain. No node may see the keys and values that a client encrypts. */
+  async function askNode(action: string, body: object, signal: AbortSignal) {
+    if ((await refs.sharedOwner?.(signal)) === undefined) return undefined
+    const mayEncrypt = encryption.secrets.length > 0 || encryption.byDefault === true
+    if (mayEncrypt && (await reads.kind(signal)) !== 'plain') return undefined
+    const call = { ...jsonPost(`${path}/${action}`, body, signal), repeatable: true }
+    const response = (await nodes.anyJson(call)) as BatchResponse
+    return response.kind === 'plain' ? response : undefined
+  }
+
+  async function lookUp(keys: readonly string[], withBytes: boolean, signal: AbortSignal) {
+    const entries = (await askNode('get', { keys: [...new Set(keys)], withBytes }, signal))?.entries
+    if (entries !== undefined) {
+      const byKey = new Map(entries.map((entry) => [entry.key, { ...entry, cid: parseCid(entry.cid) }]))
+      return keys.map((key) => byKey.get(key))
+    }
+    const tree = await openTree(deps, name, { signal })
+    const objects = tree && objectReader(tree.root, tree.get)
+    return await Promise.all(keys.map((key) => objects?.get(key)))
+  }
+
+  const lookups = (withBytes: boolean) =>
+    batched<string, Entry | undefined>({
+      itemsMax: BATCH_KEYS_MAX,
+      send: (keys, signal) => lookUp(keys, withBytes, signal)
+    })
+  const info = lookups(false)
+  const infoWithBytes = lookups(true)
+
+  /** This and the next resolve to false if the bucket takes no batches. */
+  const putInBatch = batched<Value, boolean>({
+    itemsMax: BATCH_KEYS_MAX,
+    bytesOf: ({ bytes }) => bytes.length,
+    async send(batch, signal) {
+      const values = batch.map(({ key, cid, bytes }) => ({
+        key,
+        cid: textOfCid(cid.bytes),
+        bytes: bytes.toBase64()
+      }))
+      const isDone = (await askNode('put', { values }, signal)) !== undefined
+      return batch.map(() => isDone)
+    }
+  })
+  const deleteInBatch = batched<Found, boolean>({
+    itemsMax: BATCH_KEYS_MAX,
+    async send(batch, signal) {
+      const keys = batch.map(({ key, modifiedMs = 0 }) => ({ key, modifiedMs }))
+      const isDone = (await askNode('delete', { keys }, signal)) !== undefined
+      return batch.map(() => isDone)
+    }
+  })
+  const singleWrites = batched<() => PromiseLike<unknown>, PromiseSettledResult<unknown>>({
+    itemsMax: SINGLE_WRITES_MAX,
+    send: (writes) => Promise.allSettled(writes.map((write) => write()))
+  })
+  async function writeSingle(write: () => PromiseLike<unknown>, signal: Signal): Promise<void> {
+    const outcome = await singleWrites(write, signal)
+    if (outcome.status === 'rejected') throw outcome.reason
+  }
+
+  return {
+    info,
+    async get(key, signal) {
+      const entry = await infoWithBytes(key, signal)
+      if (entry === undefined) return undefined
+      const { cid, bytes: encoded } = checkReadableObject(entry)
+      const bytes = encoded === undefined ? undefined : Uint8Array.fromBase64(encoded)
+      if (bytes !== undefined && cidOf(bytes).equals(cid)) return { cid, bytes }
+      // This read tries the other nodes if a copy is corrupt.
+      return { cid, bytes: await (await getFile(reader.fetchBlock, cid, { signal })).bytes() }
+    },
+    async put(value, signal) {
+      const { key, bytes } = value
+      if (bytes.length <= BATCH_VALUE_BYTES_MAX && (await putInBatch(value, signal))) return
+      await writeSingle(() => bucket.put(key, bytes, { signal }), signal)
+    },
+    async delete(key, signal) {
+      const found = await info(key, signal)
+      if (found === undefined || (await deleteInBatch(found, signal))) return
+      await writeSingle(() => bucket.rm(key, { signal }), signal)
+    }
+  }
+}
