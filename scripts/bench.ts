@@ -20,6 +20,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
   mark: 'cost of the mark before a deletion [--only store,bucket,friends] [--blocks N] [--homes DIR]',
   backup: 'backups, beside restic [--rounds N] [--only INPUTS] [--earlier PATH] [--folders PATHS] [--docs]',
+  blockstore: 'Helia on three nodes, beside blockstore-fs [--files N] [--rounds N] [--docs]',
   libp2p: 'what each speed patch of libp2p saves, simulated',
   chunker: 'speed of content-defined chunking in Node.js and Chromium',
   repair: 'time to full redundancy after one of five nodes is killed or paused [--mib N] [--how kill|stop]',
