@@ -18,7 +18,7 @@ const titlesOf = (some: readonly Pin[]) => some.map(({ name = '-' }) => name).so
 /** Three nodes with ten pins, of which eight share a root, and clients that get three items per page. */
 async function withPins(work: (at: Awaited<ReturnType<typeof fill>>) => Promise<void>): Promise<void> {
   await using net = await openNodes(3)
-  const servers = await Promise.all(net.nodes.map((node) => serveNode(node, {})))
+  const servers = await Promise.all(net.nodes.map((node) => serveNode(node, { onStop: () => undefined })))
   try {
     await work(await fill(servers.map(({ url }, i) => ({ url, token: net.at(i).token }))))
   } finally {
