@@ -76,12 +76,15 @@ interface Request {
   send(): Promise<Response>
 }
 
-/** Serves a node over HTTP. Each client passes its requests for batches through `onBatch`. */
+/**
+ * Serves a node over HTTP. Each client passes its requests for batches through `onBatch`, and takes
+ * the node for `urls` different ones.
+ */
 async function served(node: CairnNode, resources: AsyncDisposableStack) {
   const { url } = resources.adopt(await serveNode(node, { onStop: () => {} }), (one) => one.close())
-  return (onBatch = (request: Request) => request.send(), options: ClientOptions = {}) =>
+  return (onBatch = (request: Request) => request.send(), options: ClientOptions = {}, urls = 1) =>
     createClient({
-      url,
+      urls: new Array<string>(urls).fill(url),
       token: node.token,
       fetch(input, init) {
         const path = /\/batch\/(\w+)$/.exec(input)?.[1]
@@ -231,6 +234,39 @@ blockstore(
     await putAll(store, [block])
     assert.is((await late?.send())?.status, 200)
     await mustHave(store, [block])
+  })
+)
+
+blockstore(
+  'a put of any size is repeated if its node fails during the commit',
+  withNode(async (connect) => {
+    for (const size of [100, 200_000]) {
+      let commits = 0
+      const failingOnce: typeof fetch = (input, init) => {
+        const isCommit = init?.method === 'POST' && /\/buckets\/blocks(\/batch\/put)?$/.test(`${input}`)
+        return isCommit && ++commits === 1 ? Promise.reject(new Error('connection lost')) : fetch(input, init)
+      }
+      const store = cairnBlockstore(connect(undefined, { fetch: failingOnce }, 2), 'blocks')
+      const block = blockOf(randomBytes(size))
+      await putAll(store, [block])
+      await mustHave(store, [block])
+      assert.is(commits, 2)
+    }
+  })
+)
+
+blockstore(
+  'a lost block can be put again, and is not reported as absent',
+  withNode(async (connect) => {
+    const client = connect(async ({ send }) => {
+      const { entries, ...rest } = (await (await send()).json()) as { entries?: object[] }
+      return Response.json({ ...rest, entries: entries?.map((entry) => ({ ...entry, lost: true })) })
+    })
+    const store = cairnBlockstore(client, 'blocks')
+    const [block] = blocksOf(1) as [Block]
+    await putAll(store, [block])
+    assert.is(await store.has(block.cid), false, 'otherwise Helia would skip the put')
+    assert.is((await failureOf(read(store, block.cid))).code, 'DATA_LOST')
   })
 )
 

@@ -11,7 +11,7 @@ import {
   parseCid,
   textOfCid
 } from '@cairn/blocks'
-import { toRefName } from '@cairn/core'
+import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { getFile } from '../download/get.ts'
 import { jsonPost } from '../nodes/nodes.ts'
@@ -128,7 +128,12 @@ export function createValues(deps: BucketDependencies, name: string, bucket: Buc
     async put(value, signal) {
       const { key, bytes } = value
       if (bytes.length <= BATCH_VALUE_BYTES_MAX && (await putInBatch(value, signal))) return
-      await writeSingle(() => bucket.put(key, bytes, { signal }), signal)
+      const putSingle = () => writeSingle(() => bucket.put(key, bytes, { signal }), signal)
+      // A bucket repeats no commit whose node has failed. A block's key never gets other bytes, so this may.
+      await putSingle().catch((error: unknown) => {
+        if (!CairnError.is(error, 'UNREACHABLE')) throw error
+        return putSingle()
+      })
     },
     async delete(key, signal) {
       const found = await info(key, signal)
