@@ -59,7 +59,8 @@ export function createValues(deps: BucketDependencies, name: string, bucket: Buc
     if ((await refs.sharedOwner?.(signal)) === undefined) return undefined
     const mayEncrypt = encryption.secrets.length > 0 || encryption.byDefault === true
     if (mayEncrypt && (await reads.kind(signal)) !== 'plain') return undefined
-    const call = { ...jsonPost(`${path}/${action}`, body, signal), repeatable: true }
+    // A frozen node could apply a deletion late, after the block has been put again.
+    const call = { ...jsonPost(`${path}/${action}`, body, signal), repeatable: action !== 'delete' }
     const response = (await nodes.anyJson(call)) as BatchResponse
     return response.kind === 'plain' ? response : undefined
   }
