@@ -202,7 +202,7 @@ export function clientOver(
     refs: { ...userRefs, ...lazyHistory({ refs: userRefs, pins, trash, fetchBlock, contents }) },
     bucket: (name) => bucketWithBlocks({ ...deps, refs: readable }, name),
     trash,
-    mirrors: lazyMirrors(nodes, refs, { key, decryptName }),
+    mirrors: lazyMirrors(nodes, refs, { key, secrets: encryption.secrets }),
     async kept(name, options = {}) {
       const { retainedContentOf } = await import('./lazy-calls.ts')
       const reading = { nodes, refs, fetchBlock }

@@ -2,7 +2,7 @@
  * Client API for mirrors (read replicas of names) on the first node. Another owner's name is given as
  * `owner/name`.
  */
-import { type Mirror, type Promoted, parseCid } from '@cairn/blocks'
+import { hideName, type Mirror, type Promoted, parseCid } from '@cairn/blocks'
 import {
   CairnError,
   decodeRefBody,
@@ -18,7 +18,7 @@ import type { CID } from 'multiformats/cid'
 import { type List, listOfAll } from '../nodes/list.ts'
 import { jsonPost, type NodeAt, type Nodes } from '../nodes/nodes.ts'
 import { wait } from '../nodes/wait.ts'
-import type { DecryptName, Named } from './encrypted-names.ts'
+import { type Named, nameDecryptor } from './encrypted-names.ts'
 import type { RefKey } from './keys.ts'
 import { splitOwner } from './owners.ts'
 import { recordOf, toReceipts, toRef } from './ref-read.ts'
@@ -71,10 +71,10 @@ export interface Mirrors {
 
 type Json = Record<string, unknown>
 
-/** The caller's key, and the names that it can read. */
+/** The caller's signing key, and its encryption keys. */
 export interface Caller {
   key: RefKey | undefined
-  decryptName: DecryptName
+  secrets: readonly Uint8Array[]
 }
 
 const pathOf = ({ owner, name }: { owner: string; name: string }) =>
@@ -83,8 +83,9 @@ const pathOf = ({ owner, name }: { owner: string; name: string }) =>
 export function createMirrors(
   nodes: Nodes,
   refs: Pick<Refs, 'get' | 'list' | 'owner'>,
-  { key, decryptName }: Caller
+  { key, secrets }: Caller
 ): Mirrors {
+  const decryptName = nameDecryptor(secrets)
   const { first } = nodes
   const listed = async (signal: AbortSignal | undefined): Promise<Mirror[]> => {
     const { mirrors } = (await nodes.json(first, { path: '/v1/mirrors', signal })) as { mirrors: Json[] }
@@ -107,6 +108,18 @@ export function createMirrors(
       hint: 'cairn mirror ls lists the mirrors'
     })
   }
+  /** The form that nodes store. Only this client can tell whether an encrypted name has that spelling. */
+  const nameOfCopy = async (old: Mirror, typed: string, signal: AbortSignal | undefined): Promise<string> => {
+    const name = toRefName(typed)
+    const hint = 'give the copy another name: --name NEW'
+    if ((await refs.list({ name: typed, signal })).length > 0)
+      throw new CairnError('BAD_REQUEST', `nothing was promoted: the name ${typed} already exists`, { hint })
+    const [secret] = secrets
+    const { hiddenAs } = await decryptName<Mirror & Named>(old)
+    const stored = secret === undefined || hiddenAs === undefined ? name : await hideName(secret, name)
+    if (stored !== undefined) return stored
+    throw new CairnError('BAD_NAME', `nothing was promoted: ${typed} is too long to be encrypted`, { hint })
+  }
   return {
     async add(ref, { lagMs, auto = false, leaseMs = MIRROR_LEASE_MS, signal } = {}) {
       const target = await ownerOf(refs, ref, signal)
@@ -122,10 +135,16 @@ export function createMirrors(
     },
     async promote(ref, { name, signal } = {}) {
       const old = await find(ref, signal)
-      const { ref: promoted, from } = await promote({ nodes, node: first, key }, old, { name, signal })
+      const { name: plainName } = await decorate(old)
+      const stored =
+        name === undefined ? undefined : name === plainName ? old.name : await nameOfCopy(old, name, signal)
+      const { ref: promoted, from } = await promote({ nodes, node: first, key }, old, {
+        name: stored,
+        signal
+      })
       return {
         ref: await decryptName(promoted),
-        from: { ...from, name: (await decorate(old)).name },
+        from: { ...from, name: plainName },
         isFailover: promoted.owner === old.owner && toRefName(promoted.name) === old.name
       }
     },
@@ -157,7 +176,7 @@ async function promote(
 ): Promise<{ ref: RefWithReceipts; from: Promoted }> {
   const post = async (path: string, body: Json) =>
     (await nodes.json(node, jsonPost(path, body, signal))) as Json
-  const options = name === undefined ? {} : { name: toRefName(name) }
+  const options = name === undefined ? {} : { name }
   const json = await post(
     `${pathOf(old)}/promote`,
     key === undefined ? options : { ...options, owner: key.id }

@@ -16,12 +16,14 @@ import {
   mirrorLag,
   type PeerId,
   type RefRecord,
+  recordType,
   refNameArgument
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { PromoteRequest, Promotion } from '../api/mirrors.ts'
 import type { RefView } from '../api/refs.ts'
 import { withoutPin } from '../claims/pin-record.ts'
+import { parseCid } from '../claims/trees.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import { ownKeys } from '../shell/own-keys.ts'
 import { type CoreRequestDeps, inquire } from '../shell/queries.ts'
@@ -53,8 +55,8 @@ export async function promote(
 ): Promise<Promotion> {
   const name = checkRefName(request.name ?? mirror.ref.name)
   const target = { owner: request.owner ?? ownerFor(shell, mirror.ref, request.name), name }
+  if (!isFailover(mirror.ref, target)) await checkCopyName(shell, target)
   await untilFailuresDetected(shell, completeRecordOf(mirror))
-  if (!isFailover(mirror.ref, target)) await checkUnused(shell, target)
   await catchUp(shell, mirror)
   shell.dispatch({ type: 'mirror-hold', id: mirror.id, isFrozen: true })
   try {
@@ -114,11 +116,20 @@ async function untilFailuresDetected(shell: PromotionDeps, { root }: RefRecord):
     await delay(INQUIRY_INTERVAL_MS)
 }
 
-/** A copy must neither replace nor hide a name of the same user. @throws CairnError BAD_REQUEST */
-async function checkUnused(shell: PromotionDeps, target: RefName): Promise<void> {
+/**
+ * A copy must neither replace nor hide a name of the same user, nor take that of a pin or an internal ref.
+ * @throws CairnError BAD_NAME, BAD_REQUEST
+ */
+async function checkCopyName(shell: PromotionDeps, target: RefName): Promise<void> {
+  const { name } = target
+  if (recordType({ name, metadata: [] }) !== 'name' || parseCid(name.split('~')[0] as string) !== undefined) {
+    throw new CairnError('BAD_NAME', `nothing was promoted: the name ${fromRefName(name)} is reserved`, {
+      hint: 'give the copy another name: --name NEW'
+    })
+  }
   const own = signersOf(shell).map(({ id }) => id)
   for (const owner of new Set(own.includes(target.owner) ? own : [target.owner])) {
-    if ((await shell.refs.get({ owner, name: target.name }, { leavesLog: true }))?.root !== undefined)
+    if ((await shell.refs.get({ owner, name }, { leavesLog: true }))?.root !== undefined)
       throw nameInUse(target)
   }
 }

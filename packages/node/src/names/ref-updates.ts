@@ -186,7 +186,7 @@ async function runWriter(
       await updateOptions.pause?.renew()
       const draft = await draftOf(state, next.want, updateOptions)
       // Not in `draftOf`: a client with its own key refuses a draft with metadata that it has not requested.
-      if (draft.type === 'draft' && want.promoted === undefined) draft.body = withTimes(draft, updateOptions)
+      if (draft.type === 'draft') draft.body = withTimes(draft, updateOptions)
       next = onRefWriter(writer, { type: 'drafted', draft })
     } else if (next.type === 'sign') {
       const record = signRef(next.body, { sha256: crypto.sha256, sign: crypto.sign })
@@ -199,7 +199,11 @@ async function runWriter(
   return next.result
 }
 
-function withTimes({ body, chain }: Draft & { type: 'draft' }, { bucket }: RefUpdateOptions): RefBody {
+function withTimes(
+  { body, chain }: Draft & { type: 'draft' },
+  { bucket, promoted }: RefUpdateOptions
+): RefBody {
+  if (promoted !== undefined) return withRootTimes(promoted, body, Date.now())
   const [before, nowMs] = [chain.at(-1)?.record, Date.now()]
   return withRootTimes(before, bucket === true ? body : withReplacementTime(before, body, nowMs), nowMs)
 }
