@@ -138,7 +138,11 @@ function LocalBackups() {
         </div>
       )}
       {(stored.length > 0 || lockedByWriter.value.size > 0) && (
-        <details class="stored" onToggle={({ currentTarget }) => setListed(currentTarget.open)}>
+        <details
+          class="stored"
+          open={isListed}
+          onToggle={({ currentTarget }) => setListed(currentTarget.open)}
+        >
           <summary>Copies, sharing and removal</summary>
           <div class="stack">{isListed && <Stored />}</div>
         </details>
