@@ -75,6 +75,9 @@ export const DRAWN: Readonly<Record<string, Trait>> = {
   'ref set': 'ref-set',
   'ref set --keep': 'raise-keep',
   'ref set --replicas': 'set-replicas',
+  'ref set --if-seq': 'update-if',
+  'car import': 'car-import',
+  'car import --no-encrypt': 'car-import',
   'ref rollback': 'rollback',
   'ref resolve': 'split',
   'key recover': 'crash in key recover',
@@ -144,7 +147,7 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
     ...list('rm --force, pin rm --force, trash purge --force')
   ],
   'it only refuses an update, or ends a split vote, which no step can force': [
-    ...flags('ref set', 'if-seq if-match settle'),
+    ...flags('ref set', 'if-match settle'),
     's3 quota'
   ],
   'it needs readers that keep a name busy, a second network or a name of an old release; see mirrors.ts': [
@@ -152,8 +155,8 @@ export const NOT_DRAWN: Readonly<Record<string, readonly string[]>> = {
     ...flags('mirror promote', 'network to capacity'),
     'ref share'
   ],
-  'it needs a source that the simulation lacks: an S3 server, a CAR file or the data of an old release': [
-    ...list('import, car import, key adopt')
+  'it needs a source that the simulation lacks: an S3 server or the data of an old release': [
+    ...list('import, key adopt')
   ],
   'a simulated machine has one disk': list('disk add, disk drain'),
   'it only changes which versions a drawn deletion or rule may remove; see packages/gateway/test/s3': [

@@ -38,9 +38,9 @@ export async function playPinWork(writer: Writer, work: PinWork): Promise<void> 
 
 const keyOf = ({ root, name }: ListedPin): string => `${root} ${name}`
 
-function recordPin(
+export function recordPin(
   { run, label }: Writer,
-  pin: Pick<Retained, 'content' | 'title' | 'expiresMs'>,
+  pin: Pick<Retained, 'content' | 'title' | 'source' | 'expiresMs'>,
   isAcknowledged = true
 ): Entry {
   const isInDoubt =

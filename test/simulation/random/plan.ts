@@ -100,6 +100,20 @@ function kindsOfWorkIn({ kind, buckets, hasOtherPerson }: NetworkPlan, random: R
   return [...BASIC_WORK, ...others, ...optional.filter(() => random.fraction() < WORK_SHARE)]
 }
 
+const SUBSTITUTE_WORK: Weighted<DrawWork> = [
+  [3, () => ({ type: 'update-if' })],
+  [2, ({ pick }) => ({ type: 'car-import', isIncremental: pick([false, true]) })]
+]
+/** The share of the seeds that have such work, and the share of their work that it replaces. */
+const SUBSTITUTE_SHARE = 1 / 3
+
+/** It has random numbers of its own, so it changes no other draw of a seed. */
+function substitutionOf(seed: number): (drawn: Work) => Work {
+  const random = createRandom(`${seed} substitutes`)
+  const share = random.fraction() < SUBSTITUTE_SHARE ? SUBSTITUTE_SHARE : 0
+  return (drawn) => (random.fraction() < share ? drawFrom(SUBSTITUTE_WORK, random)(random) : drawn)
+}
+
 const KINDS: Weighted<NetworkPlan['kind']> = [
   [6, 'private'],
   [2, 'friends'],
@@ -159,9 +173,10 @@ export function drawPlan(seed: number, episodes = EPISODES): Plan {
   const random = createRandom(`${seed} plan`)
   const network = drawVariant(drawNetwork(random), createRandom(`${seed} variant`))
   const kindsOfWork = kindsOfWorkIn(network, random)
+  const substitute = substitutionOf(seed)
   const work: Draws['work'] = (on, least, most) =>
     Array.from({ length: least + random.below(most - least + 1) }, () =>
-      doWork(drawFrom(kindsOfWork, random)(random), on)
+      doWork(substitute(drawFrom(kindsOfWork, random)(random)), on)
     )
   const anyNode = () => random.below(network.nodes.length)
   const drawEpisode = (choices: Weighted<Episode>) => {

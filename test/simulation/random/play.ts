@@ -44,6 +44,7 @@ async function storeFirstData(run: Run, plan: Plan): Promise<void> {
   ]
   await storeBallast(run)
   const traits = traitsOf(plan)
+  if (traits.has('update-if')) works.push({ type: 'update-if' })
   if (traits.has('s3-version') || traits.has('s3-lock'))
     await createVersionedBucket(run, host, { hasObjectLock: traits.has('s3-lock') })
   for (const [i, work] of works.entries()) await playWork({ run, host, label: `first write ${i}` }, work)

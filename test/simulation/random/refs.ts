@@ -31,14 +31,25 @@ async function rollBack(writer: Writer, name: string): Promise<void> {
   else if (exit !== EXIT.notFound) history.mayRevert()
 }
 
-async function pointToOther(writer: Writer, name: string): Promise<void> {
-  const { run, host } = writer
-  const content = run.oracle.histories.get(FOLDERS.find((other) => other !== name)!)?.current.content
+function pointToOther(writer: Writer, name: string): Promise<void> {
+  const source = FOLDERS.find((other) => other !== name)!
+  const set = async (root: string) => (await tryCommand(writer.host, `ref set ${name} ${root}`)).exit === 0
+  return pointTo(writer, { name, source }, set)
+}
+
+/** Points a name to the content of `source`, if that has any. @param set resolves to true if it succeeds */
+export async function pointTo(
+  writer: Writer,
+  { name, source }: { name: string; source: string },
+  set: (root: string) => Promise<boolean>
+): Promise<void> {
+  const { run } = writer
+  const content = run.oracle.histories.get(source)?.current.content
   if (content?.root === undefined) return
+  const { root } = content
   run.folders.set(name, content)
   run.oracle.nameStates.beginUpdate(name)
-  await write(writer, name, { ...content }, async () => {
-    const { exit } = await tryCommand(host, `ref set ${name} ${content.root}`)
-    return exit === 0 ? recordState(writer, name, content) : undefined
-  })
+  await write(writer, name, { ...content }, async () =>
+    (await set(root)) ? recordState(writer, name, content) : undefined
+  )
 }

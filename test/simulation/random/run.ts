@@ -10,6 +10,7 @@ import type { Files, Host } from '../scenario/host.ts'
 import { formFriendsNetwork, formNetwork, formPublicNetwork } from '../scenario/network.ts'
 import { DAY, HOUR, type Simulation } from '../scenario/simulate.ts'
 import { tryCommand } from './commands.ts'
+import type { ConditionalUpdate } from './conditions.ts'
 import { BACKUP, BUCKET, DOCUMENTS, maxOfflineDaysOf, type NetworkPlan, type NodePlan } from './steps.ts'
 
 /** One node of the plan. A new host takes its role when it is lost or has left. */
@@ -57,6 +58,7 @@ export interface Run {
   readonly fillers: Entry[]
   /** The pins whose removal has failed, and may still take effect. */
   readonly failedUnpins: Set<string>
+  conditionalUpdate: ConditionalUpdate | undefined
   /** Among friends, the owner's second machine. It is ready once `key recover` has succeeded there. */
   sibling: { host: Host; isReady: boolean } | undefined
   /** A token of a private network that expires an hour after the start. */
@@ -134,6 +136,7 @@ export async function startRun(sim: Simulation, network: NetworkPlan): Promise<R
     lockedVersions: new Set(),
     fillers: [],
     failedUnpins: new Set(),
+    conditionalUpdate: undefined,
     sibling: undefined,
     token: isPrivate ? await expiringToken(user) : undefined,
     isCalm: false,

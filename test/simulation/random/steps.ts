@@ -9,6 +9,8 @@ export const FOLDERS = ['photos', 'site']
 export const SCRATCH = 'scratch'
 /** The folder that is put without a name. */
 export const UNNAMED = 'scans'
+/** The name that only conditional updates write. */
+export const CONDITIONAL = 'release'
 export const BACKUP = 'letters'
 /**
  * The backup whose selection of files and disks changes, and that is rewritten, and restored over its
@@ -89,6 +91,8 @@ export type FolderWork =
 
 /** `ref-set` points a name to the content of the other folder. */
 export type RefWork = { type: 'rollback' | 'ref-set'; name: string }
+
+export type CarImport = { type: 'car-import'; isIncremental: boolean }
 
 export type PinWork =
   | { type: 'pin' | 'pin-untitled' | 'pin-expiring' | 'share'; name: string }
@@ -172,6 +176,8 @@ export type Work =
   | FolderWork
   | RefWork
   | PinWork
+  | CarImport
+  | { type: 'update-if' }
   | SecondMachineWork
   | ObjectWork
   | VersionWork

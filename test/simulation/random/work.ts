@@ -2,6 +2,8 @@
 
 import { playAdministration } from './administration.ts'
 import { awaitSpace } from './ballast.ts'
+import { importCar } from './car-imports.ts'
+import { updateIfUnchanged } from './conditions.ts'
 import { backUpDocuments, readDocuments } from './documents.ts'
 import { playFolderWork } from './folders.ts'
 import { interruptBackup } from './interrupted-backup.ts'
@@ -33,6 +35,10 @@ export function playWork(writer: Writer, work: Work): Promise<void> {
     case 'rollback':
     case 'ref-set':
       return playRefWork(writer, work)
+    case 'update-if':
+      return updateIfUnchanged(writer)
+    case 'car-import':
+      return importCar(writer, work)
     case 'pin':
     case 'pin-untitled':
     case 'pin-expiring':
