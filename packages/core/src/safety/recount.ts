@@ -29,7 +29,7 @@ const PAUSE_MS = 125
 export const RECOUNT_MS_MAX = DELIVERY_MS + 3 * PASS_TIMEOUT_MS
 
 /** In a network of up to this many nodes, all are asked for a block that its holders lack. */
-const ASKED_NODES_MAX = 32
+const QUERIED_NODES_MAX = 32
 
 /** Token flag of an inquiry to a node that is no holder. It would get no claim for an unclaimed copy. */
 export const CLAIMED_ONLY = 2 ** 42
@@ -240,7 +240,7 @@ function blocksOf(
     ...fullStandIns(holders, value.slot, value.replicas)
   ]
   const online = onlineMembers(holders)
-  const others = online.length <= ASKED_NODES_MAX ? online : order
+  const others = online.length <= QUERIED_NODES_MAX ? online : order
   const toAsk = (ids: readonly PeerId[]) =>
     onlyCounted(holders, [...new Set(ids)]).filter((id) => id !== self)
   const likely = toAsk([...acting, ...standIns])
@@ -279,7 +279,7 @@ function lacking({ blocks = [] }: Recount): Block[] {
 function inquire(state: Recounts, recount: Recount, context: RecountContext, nowMs: number): RecountAction[] {
   const online = onlineMembers(context.holders).filter((id) => id !== context.reconciler.self)
   const isFirstPass = recount.passes++ === 0
-  const writers = online.length < ASKED_NODES_MAX ? online : []
+  const writers = online.length < QUERIED_NODES_MAX ? online : []
   const nodesOf = (block: Block): readonly PeerId[] => {
     if (isFirstPass) return block.likely
     return isRecent(block) ? [...new Set([...block.targets, ...writers])] : block.targets
