@@ -59,6 +59,15 @@ test('a name that is spelled like a time of a backup is read and removed as a na
     assert.is(await succeed(scope, 'cat', 'site@latest/a.txt'), 'in the folder')
   }))
 
+test('a name that ends in a number is compared with its own earlier state', () =>
+  inScope(async (scope) => {
+    const site = await createFolder(scope)
+    await succeed(scope, 'put', site, '--name', 'app@1')
+    await writeFile(join(site, 'b.txt'), 'added')
+    await succeed(scope, 'put', site, '--name', 'app@1')
+    assert.match(await succeed(scope, 'ref', 'diff', 'app@1'), /added +b\.txt/)
+  }))
+
 test('a name that a read would take for a CID or for that of another owner is refused', () =>
   inScope(async (scope) => {
     const cid = await scope.put(await createFolder(scope))

@@ -10,7 +10,7 @@ import { stateBeforeEdit } from './last-edit.ts'
 import type { Rollback, RollbackOptions } from './types.ts'
 
 export interface RollbackDependencies {
-  refs: Pick<Refs, 'get' | 'set'>
+  refs: Pick<Refs, 'get' | 'set' | 'resolve'>
   trash: Pick<Trash, 'list' | 'restore'>
   /** Returns blocks as they are stored. */
   fetchBlock: FetchBlock
