@@ -6,7 +6,7 @@ import { toHex } from '../base/bytes.ts'
 import { CURRENT_ONLY, type RefMessage } from './messages.ts'
 import { claimedRefId } from './rules/record.ts'
 import { mergePushedEntry, type RefAction, type RefContext, type Refs } from './state.ts'
-import { isSiblingOf, REFS_MAX } from './table.ts'
+import { canStoreRef, isSiblingOf } from './table.ts'
 
 /** Call before the listing takes the page. @throws CairnError BAD_MESSAGE, WRONG_NETWORK */
 export function storeSiblingRecords(
@@ -19,9 +19,9 @@ export function storeSiblingRecords(
   const owner = antiEntropy.listings.get(token % CURRENT_ONLY)?.owner
   if (owner === undefined || !isSiblingOf(table, table.self, owner)) return []
   return records.flatMap((known) => {
-    const local = table.stored.get(claimedRefId(known.record, sha256))
-    if (local === undefined && table.stored.size >= REFS_MAX) return []
-    if (local?.entry.best?.record.hash === toHex(sha256(known.record))) return []
+    const id = claimedRefId(known.record, sha256)
+    if (!canStoreRef(table, id)) return []
+    if (table.stored.get(id)?.entry.best?.record.hash === toHex(sha256(known.record))) return []
     return mergePushedEntry(refs, context, { records: [known] }, undefined)
   })
 }
