@@ -83,6 +83,31 @@ recovery('the states of a backup share their claims again, beside one whose loss
   })
 )
 
+recovery('a digest record that was lost fails no lookup of other files', () =>
+  simulate(SEED, async (sim) => {
+    const { relay, a, b, c } = await formHomes(sim)
+    const put = (name: string, digests: string, exit: number) => {
+      a.writeFiles(`/${name}`, randomFiles(sim, name, 2, 2_000))
+      return a.cairn(`put /${name} --name ${name} --digests ${digests}`, { exit })
+    }
+    await put('scans', 'none', 0)
+    await put('photos', 'all', 0)
+    for (const host of [b, c]) await switchOff(sim, host)
+    await put('photos', 'all', 6)
+    a.replaceDisk()
+    await Promise.all([b.start('start'), c.start('start')])
+    await untilConnected(sim, [relay, b, c])
+    await untilOffline(sim, b, [a])
+    await b.cairn('forget a')
+    await b.cairn('recover --yes --accept-losses', { exit: [0, 7] })
+
+    const files = await b.withClient('list the digests', (client) =>
+      Array.fromAsync(client.content.digests('scans'), ({ digests }) => Object.keys(digests))
+    )
+    assert.is(files.length, 2)
+  })
+)
+
 recovery('an accepted loss does not hide a later one in the same name', () =>
   simulate(SEED, async (sim) => {
     const { relay, a, b, c } = await formHomes(sim)

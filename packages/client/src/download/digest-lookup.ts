@@ -17,7 +17,7 @@ import {
   type WalkEntry,
   walk
 } from '@cairn/blocks'
-import { CairnError, toHex } from '@cairn/core'
+import { CairnError, sleepingBlockOf, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { BareRoot, Pin } from '../nodes/types.ts'
 import { hasDerivedDigests, withDerivedDigests } from './derived-digests.ts'
@@ -53,7 +53,16 @@ function blocksOf({ reader, signal }: Records): GetBlock {
 async function* recordedFiles(records: Records, pin: BareRoot): AsyncGenerator<Digested, void> {
   if (pin.digests === undefined) return
   const bytes = readFile(pin.digests, blocksOf(records), { readAhead: READ_AHEAD_BLOCKS })
-  for await (const file of readRecord(bytes)) if (!contradicted(file)) yield file
+  try {
+    for await (const file of readRecord(bytes)) if (!contradicted(file)) yield file
+  } catch (error) {
+    if (!isKnownLoss(pin, error)) throw error
+  }
+}
+
+/** Every lookup may search a record, so one that a recovery has found lost must not fail them all. */
+function isKnownLoss({ isDamaged }: BareRoot, error: unknown): boolean {
+  return isDamaged === true && CairnError.is(error, 'NO_PROVIDER') && sleepingBlockOf(error) === undefined
 }
 
 /** False for a tree that this client cannot open, whose record is not searched either. */

@@ -1,4 +1,5 @@
 /** The roots whose digest records are searched: all pins, and each state that a name retains, as a pin. */
+import { facetsOf } from '@cairn/core'
 import type { Pin } from '../nodes/types.ts'
 import type { Pins } from './pins.ts'
 import type { RefOptions, Refs } from './ref-types.ts'
@@ -13,6 +14,7 @@ export async function* retainedRoots(
   for (const ref of await refs.list({ ...options, trusted: true })) {
     const { owner, name, replicas, lifetimeMs } = ref
     const records = retainedRecords(ref)
+    const { isDamaged } = facetsOf(ref.metadata)
     for (const [i, root] of rootsKept(ref).entries()) {
       const digests = records[i]
       const details = {
@@ -24,7 +26,8 @@ export async function* retainedRoots(
         lifetimeMs,
         blocks: 0,
         bytes: 0,
-        createdMs: 0
+        createdMs: 0,
+        ...(isDamaged && { isDamaged })
       }
       yield digests === undefined ? details : { ...details, digests }
     }
