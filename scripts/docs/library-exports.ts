@@ -10,6 +10,7 @@ const PACKAGES = new URL('../../packages/', import.meta.url)
 const ENTRY_POINTS = {
   'cairn-client': 'client/src/index.ts',
   'cairn-client/blockstore': 'client/src/blockstore.ts',
+  'cairn-client/fs': 'backup/src/fs.ts',
   'cairn-client/keyv': 'client/src/keyv.ts',
   'cairn-client/unstorage': 'client/src/unstorage.ts',
   'cairn-store': 'cli/src/library.ts'

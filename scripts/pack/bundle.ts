@@ -103,6 +103,7 @@ export async function bundle(root: string, folder: string): Promise<string> {
       entryPoints: {
         cairn: source('cli/src/launch.ts'),
         index: source('cli/src/library.ts'),
+        fs: source('backup/src/fs.ts'),
         'refuse-old': source('cli/src/refuse-old.ts')
       },
       outdir: join(folder, 'dist', 'code'),
@@ -165,7 +166,12 @@ export async function bundleClient(root: string, folder: string): Promise<string
     build({
       ...common,
       absWorkingDir: root,
-      entryPoints: [join(root, 'packages/client/src/index.ts')],
+      entryPoints: {
+        index: join(root, 'packages/client/src/index.ts'),
+        fs: join(root, 'packages/backup/src/fs.ts')
+      },
+      // Both need the same modules: the keys of encrypted blocks are module state.
+      splitting: true,
       outdir: join(folder, 'dist', 'code'),
       platform: 'node',
       target: 'node26',

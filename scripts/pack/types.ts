@@ -34,6 +34,7 @@ export function copyTypes(root: string, folder: string, entry: string): void {
   }
   for (const store of ['unstorage', 'keyv', 'blockstore'])
     copy(join(packages, 'client', 'dist', `${store}.d.ts`))
+  copy(join(packages, 'backup', 'dist', 'fs.d.ts'))
   copy(join(packages, entry))
 }
 

@@ -102,6 +102,7 @@ async function names(client: Client): Promise<void> {
   same(`${await client.content.place('story')}`, `${second.cid}`)
   same((await client.content.resolve('story')).ref?.name, 'story')
   same((await client.content.nameState('story'))?.encrypted, false)
+  same(await client.content.encrypts({ ref: 'story' }), false)
   same(await client.kept('never'), undefined)
   same((await client.refs.owners()).includes(await client.refs.owner()), true)
   for await (const { sequence } of client.refs.watch('story')) {

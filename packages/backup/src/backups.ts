@@ -1,7 +1,7 @@
 /** The tasks of backups: the calls of programs, the subcommands of `cairn backup`, and the web UI's. */
 
 import type { Change } from '@cairn/client'
-import { type BackupHost, type Context, contextOf, type OptionalCall } from './api/context.ts'
+import { type BackupHost, call, contextOf } from './api/context.ts'
 import type { CallOptions } from './api/events.ts'
 import type { RestoreOptions } from './api/options.ts'
 import type { StateInfo } from './api/results.ts'
@@ -96,20 +96,5 @@ export function createBackups(host: BackupHost) {
     exclusions: (name: string, folders: readonly string[]) => exclusionsOf(context, name, folders),
     destination: (source: Source) => defaultDestination(context, source),
     prepareRestore: (source: Source, request: RestoreRequest) => prepareRestore(context, source, request)
-  }
-}
-
-async function call<T>(
-  host: BackupHost,
-  options: OptionalCall,
-  work: (context: Context) => Promise<T>
-): Promise<T> {
-  const context = contextOf(host, options)
-  context.signal.throwIfAborted()
-  try {
-    return await work(context)
-  } catch (error) {
-    context.signal.throwIfAborted() // the failures of a cancelled call are its consequences
-    throw error
   }
 }

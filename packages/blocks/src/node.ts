@@ -2,6 +2,7 @@
 
 export { type Compressor, createCompressor } from './compression/compressor.ts'
 export { type Compressed, compress, uncompressed, unpooled } from './compression/frames.ts'
+export { homePath } from './disk/home-path.ts'
 export { pathBelow } from './disk/path-below.ts'
 export { renameWithRetry } from './disk/rename.ts'
 export { replaceFile } from './disk/replace-file.ts'

@@ -270,6 +270,10 @@ export interface Content {
   nameState(name: string, options?: Signalled): Promise<{ ref: Ref; encrypted: boolean } | undefined>
   /** True if the root is encrypted, whether or not this client has its key. */
   isEncrypted(root: CID | string, options?: Signalled): Promise<boolean>
+  /** Whether a put with these options would encrypt. @throws as that put does if it lacks a secret */
+  encrypts(
+    options?: Signalled & { ref?: string | undefined; encrypt?: boolean | undefined }
+  ): Promise<boolean>
   /** Like `walk`, with file contents, in the form that `putDir` accepts. */
   getTree(cid: CID | string, options?: Signalled & { reuse?: boolean }): AsyncGenerator<TreeEntry, void>
   /** Lists the files below a CID with their stored digests. Files put without digests have none. */

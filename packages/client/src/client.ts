@@ -37,7 +37,7 @@ import { receiveBuffers } from './nodes/receive-buffers.ts'
 import type { DagStatus, NodeStatus, Signalled } from './nodes/types.ts'
 import { wait } from './nodes/wait.ts'
 import { checkClientOptions, withCheckedOptions } from './options.ts'
-import { type PutDependencies, putCar, putFile, putTree } from './upload/importer.ts'
+import { type PutDependencies, putCar, putFile, putTree, secretForPut } from './upload/importer.ts'
 import { expandNaming } from './upload/naming.ts'
 import { asPut } from './upload/put.ts'
 
@@ -235,6 +235,10 @@ export function clientOver(
         return { ref, encrypted: await isEncryptedRoot(reader, ref.root, signal) }
       },
       isEncrypted: (root, { signal } = {}) => isEncryptedRoot(reader, parseCid(root), signal),
+      async encrypts({ ref: name, encrypt, signal } = {}) {
+        const secret = secretForPut(deps, encrypt, { signal, ...(name !== undefined && { ref: { name } }) })
+        return (await secret()) !== undefined
+      },
       ...treeCalls(contents),
       release: receiveBuffers.give
     },

@@ -19,6 +19,7 @@ export { provenRoot, putFacts, putMetadataOf, withPutOf, writerOf } from './name
 export { removedIfExpired } from './names/read-before-update.ts'
 export { rootsKept } from './names/retained-blocks.ts'
 export type { Call, NodeAt, Nodes } from './nodes/nodes.ts'
+export { checkOptions, type KnownOptions } from './options.ts'
 export {
   copiesByCount,
   copiesByNetwork,

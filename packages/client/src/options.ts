@@ -11,15 +11,15 @@ import type { PutOptions } from './upload/importer.ts'
 import { discardStreams } from './upload/source-streams.ts'
 
 /** Requires every option of a type, so that none can be forgotten here. */
-type Known<T> = Readonly<Record<keyof T, true>>
+export type KnownOptions<T> = Readonly<Record<keyof T, true>>
 /** The position of a call's options argument, and its known keys. */
 type OptionsSpec = readonly [position: number, known: Readonly<Record<string, true>>]
 type Calls<T> = {
   readonly [K in keyof T]?: T[K] extends (...args: never[]) => unknown ? OptionsSpec : Calls<T[K]>
 }
 
-const SIGNAL: Known<Signalled> = { signal: true }
-const CLIENT: Known<ClientOptions> = {
+const SIGNAL: KnownOptions<Signalled> = { signal: true }
+const CLIENT: KnownOptions<ClientOptions> = {
   url: true,
   urls: true,
   token: true,
@@ -35,7 +35,7 @@ const CLIENT: Known<ClientOptions> = {
   files: true,
   onProgress: true
 }
-const PUT: Known<PutOptions> = {
+const PUT: KnownOptions<PutOptions> = {
   ...SIGNAL,
   name: true,
   ref: true,
@@ -55,9 +55,9 @@ const PUT: Known<PutOptions> = {
 }
 /** A CAR is imported unchanged, so it is not chunked. */
 const { chunker: _chunker, parent: _parent, onParentTooLarge: _onTooLarge, ...CAR } = PUT
-const GET: Known<GetOptions> = { ...SIGNAL, range: true, verify: true, reuse: true }
-const REF: Known<RefOptions> = { ...SIGNAL, owner: true }
-const REF_SET: Known<RefSetOptions> = {
+const GET: KnownOptions<GetOptions> = { ...SIGNAL, range: true, verify: true, reuse: true }
+const REF: KnownOptions<RefOptions> = { ...SIGNAL, owner: true }
+const REF_SET: KnownOptions<RefSetOptions> = {
   ...SIGNAL,
   replicas: true,
   lifetimeMs: true,
@@ -78,6 +78,7 @@ const CONTENT: Calls<Content> = {
   resolve: [1, SIGNAL],
   nameState: [1, SIGNAL],
   isEncrypted: [1, SIGNAL],
+  encrypts: [0, { ...SIGNAL, ref: true, encrypt: true }],
   getTree: [1, { ...SIGNAL, reuse: true }],
   digests: [1, SIGNAL],
   find: [1, SIGNAL]
@@ -230,7 +231,12 @@ const BUCKET: Calls<Bucket> = {
 
 /** @throws TypeError */
 export function checkClientOptions(options: ClientOptions): void {
-  const error = wrongOption('createClient', options, CLIENT)
+  checkOptions('createClient', options, CLIENT)
+}
+
+/** @throws TypeError if the call does not know an option */
+export function checkOptions(call: string, options: unknown, known: OptionsSpec[1]): void {
+  const error = wrongOption(call, options, known)
   if (error !== undefined) throw error
 }
 

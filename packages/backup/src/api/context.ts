@@ -6,6 +6,8 @@ import type { BackupEvent, CallOptions } from './events.ts'
 export interface BackupHost {
   /** The data directory. It has the caches and schedules, and is left out of every backup. */
   readonly home: string
+  /** Puts then use no caches, and so read every file. */
+  readonly isReadOnly?: boolean
   /** They apply where neither a call nor the backup decides. */
   readonly defaults: { readonly encrypt?: boolean | undefined; readonly replicas?: number | undefined }
   /** The name of the signing key with which the client updates names, if it is not the node's. */
@@ -66,4 +68,20 @@ export function contextOf(
   return { ...host, signal, reporter }
 }
 
-export type OptionalCall = { [K in keyof CallOptions]: CallOptions[K] | undefined }
+type OptionalCall = { [K in keyof CallOptions]: CallOptions[K] | undefined }
+
+/** Runs one call of a program. If it is cancelled, it rejects with the signal's reason. */
+export async function call<T>(
+  host: BackupHost,
+  options: OptionalCall,
+  work: (context: Context) => Promise<T>
+): Promise<T> {
+  const context = contextOf(host, options)
+  context.signal.throwIfAborted()
+  try {
+    return await work(context)
+  } catch (error) {
+    context.signal.throwIfAborted() // the failures of a cancelled call are its consequences
+    throw error
+  }
+}

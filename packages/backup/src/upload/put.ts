@@ -152,13 +152,14 @@ export async function startPut(
  * disables it, because digests must then be computed.
  */
 export async function cacheIdOf({
+  context,
   sources: { root: path },
   options,
   encrypt
 }: Job): Promise<StatCacheId | undefined> {
   const { name = options.pendingName, expect, ignoreInode } = options
   const { digests = 'all', hash = 'sha2-256', preserve = false, chunker = 'fixed' } = options
-  if (path === '-' || name === undefined || expect !== undefined) return undefined
+  if (context.isReadOnly || path === '-' || name === undefined || expect !== undefined) return undefined
   const settings = { hash, digests, preserve, chunker, encrypt }
   return { path, name, settings, ignoreInode, isFile: !(await stat(path)).isDirectory() }
 }

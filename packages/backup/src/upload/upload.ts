@@ -197,7 +197,8 @@ async function store(
   let trees: OpenTreeCache | undefined
   try {
     const cacheName = sources.root === '-' ? undefined : (options.name ?? options.pendingName)
-    if (cacheName !== undefined) trees = await openTreeCache(context.home, cacheName, job.limits)
+    if (cacheName !== undefined && !context.isReadOnly)
+      trees = await openTreeCache(context.home, cacheName, job.limits)
     const { name, upload, saveWalk } = await startPut(job, { selection, hooks, pass, id, cache, trees })
     const following = follow(upload, isLast)
     const result = await upload.catch((error: unknown) => {

@@ -8,8 +8,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { mkdir, readdir, readFile, readlink, rm } from 'node:fs/promises'
-import { homedir } from 'node:os'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { isSea } from 'node:sea'
 import { replaceFile } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
@@ -49,28 +48,6 @@ export interface Target {
 
 export const CLUSTER_FOLDER = 'cluster'
 const RUNNING_FILE = 'running.json'
-
-/** @throws CairnError BAD_REQUEST for `--home ""`, which usually comes from an unset variable */
-export function homePath(input: string | undefined): string {
-  if (input === '') {
-    throw new CairnError('BAD_REQUEST', '--home is empty', {
-      hint: 'check for an unset variable; the default is ~/.cairn'
-    })
-  }
-  return resolve(input ?? (process.env.CAIRN_HOME || join(homeOfUser(), '.cairn')))
-}
-
-/** @throws CairnError BAD_REQUEST for a user unknown to the system, as in containers */
-function homeOfUser(): string {
-  try {
-    return homedir()
-  } catch (cause) {
-    throw new CairnError('BAD_REQUEST', 'this user has no home folder', {
-      cause,
-      hint: 'give a data directory: --home DIR, or CAIRN_HOME=DIR'
-    })
-  }
-}
 
 /**
  * Creates the data directory if no node has yet.

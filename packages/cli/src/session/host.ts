@@ -1,9 +1,10 @@
 /** A data directory with its settings, its keys and the clients of its nodes. It prints nothing. */
 import { availableParallelism } from 'node:os'
 import type { BackupHost } from '@cairn/backup'
+import { homePath } from '@cairn/blocks/node'
 import type { Client, ClientOptions, RefKey, WorkProgress } from '@cairn/client'
 import { CairnError } from '@cairn/core'
-import { findTargets, hasNode, homePath, type Target } from './home.ts'
+import { findTargets, hasNode, type Target } from './home.ts'
 import { keyIds, readSeed, refMemory } from './keys.ts'
 import { createSecret, isPhraseConfirmed, readSecret } from './secret.ts'
 import { readSettings, type Settings } from './settings.ts'

@@ -5,6 +5,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { type AddressInfo, createServer } from 'node:net'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { homePath } from '@cairn/blocks/node'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -12,7 +13,6 @@ import { until } from '../../src/local/processes.ts'
 import {
   clusterHomes,
   findTargets,
-  homePath,
   isAlive,
   nodeUrl,
   readRunning,

@@ -177,7 +177,7 @@ function cdcRequest(
 }
 
 /** A name with encrypted content stays encrypted unless the put itself has `encrypt: false`. */
-function secretForPut(
+export function secretForPut(
   deps: PutDependencies,
   encrypt: boolean | undefined,
   { ref, signal }: UploadOptions
