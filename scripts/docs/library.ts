@@ -17,6 +17,9 @@ interface Export {
   from: string
 }
 
+/** These come before the other objects. */
+const EVERYDAY_OBJECTS = ['Client', 'Got', 'Put', 'Bucket', 'Refs', 'RefHistory', 'Pins', 'CairnNode']
+
 export function libraryPage({ project, exports }: Library): string {
   const all = new Map<TypeSymbol, Export>()
   for (const [from, symbols] of exports)
@@ -42,7 +45,7 @@ export function libraryPage({ project, exports }: Library): string {
       functions.map(({ node, from }) => [code(signatureOf(node)), code(from), commentOf(node)])
     ),
     '## Objects',
-    ...objects.flatMap(section),
+    ...objects.toSorted((a, b) => rankOf(a) - rankOf(b)).flatMap(section),
     '## Options',
     ...options.flatMap(section),
     '## Other types',
@@ -52,6 +55,11 @@ export function libraryPage({ project, exports }: Library): string {
       data.map((one) => [code(definitionOf(project, one)), code(one.from), commentOf(one.node)])
     )
   ])
+}
+
+function rankOf({ symbol }: Export): number {
+  const rank = EVERYDAY_OBJECTS.indexOf(symbol.name)
+  return rank < 0 ? EVERYDAY_OBJECTS.length : rank
 }
 
 function groupOf({ symbol, node }: Export): 'functions' | 'objects' | 'options' | 'data' {

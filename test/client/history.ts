@@ -93,6 +93,14 @@ history('a rollback undoes a deletion from the trash, and brings back a removed 
   })
 )
 
+history('a name that ends like a sequence is compared with its own past', () =>
+  withClient({}, async (client) => {
+    for (const a of ['1', '2']) await putFiles(client, { a })
+    for (const path of ['x', 'y']) await client.putDir([{ path, content: '' }], { ref: 'site@1' })
+    assert.equal(await changesOf(client, 'site@1'), ['removed x', 'added y'])
+  })
+)
+
 history('a token for one name serves its history', () =>
   withClient({}, async (owner, url) => {
     for (const a of ['1', '2']) await putFiles(owner, { a })

@@ -124,6 +124,21 @@ test('an uncaught error prints its message, and not pages of bundled source', as
   }
 })
 
+test('each package puts and gets an encrypted local folder', () =>
+  withNode([], async (api) => {
+    for (const name of ['cairn-client', 'cairn-store']) {
+      const program = `import { createClient, newSeed } from '${name}'
+        import { getPath, putPath } from '${name}/fs'
+        const client = createClient({ ...${JSON.stringify(api)}, secrets: [newSeed()], encrypt: true })
+        for (const _ of [1, 2]) await putPath(client, 'album', { ref: '${name}' })
+        console.log((await getPath(client, '${name}', 'copy-by-${name}', { check: true })).checked)`
+      const { stdout, stderr } = await finished(process.execPath, ['--input-type=module', '-e', program], {
+        cwd: both
+      })
+      assert.is(stdout, `${readdirSync(join(both, 'album')).length}\n`, stderr)
+    }
+  }))
+
 const BUILDS = [
   { name: 'Node', flags: [] },
   { name: 'Node with the browser build', flags: ['--conditions=browser'] }

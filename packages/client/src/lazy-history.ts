@@ -5,9 +5,11 @@ import { locate } from './download/get.ts'
 import type { RollbackDependencies } from './history/rollback.ts'
 import type { RefHistory } from './history/types.ts'
 import type { Pins } from './names/pins.ts'
+import type { Refs } from './names/ref-types.ts'
 import { listOf, listOfAll } from './nodes/list.ts'
 
 interface HistoryDependencies extends RollbackDependencies {
+  refs: Refs
   pins: Pins
   /** Reads content by name, with decryption where needed. */
   contents: {
