@@ -196,7 +196,6 @@ export {
   type LinkServerChoice,
   type LinkServers,
   linkServerAdvice,
-  reachOf,
   reachText
 } from './membership/link-servers.ts'
 export {
@@ -216,6 +215,7 @@ export {
 export * from './membership/messages.ts'
 export { BEHIND_ROUTER, directAddressesOf, isBehindNat, siteOf } from './membership/nat-record.ts'
 export { pathTo } from './membership/path-search.ts'
+export { reachOf } from './membership/reach.ts'
 export { RESERVATION_RENEWAL_MS } from './membership/relays.ts'
 export { shortestRoundTripMs } from './membership/round-trips.ts'
 export { dialRoutes, observersOf, onlineRelaysOf, relayTo } from './membership/routes.ts'

@@ -2,7 +2,7 @@
 import type { CID } from 'multiformats/cid'
 import type { GetBlock } from '../dag/cid.ts'
 import { readNode } from '../dag/unixfs.ts'
-import { cidOfFolder } from './folder.ts'
+import { cidOfFolder } from './folder-cid.ts'
 import { getObject } from './lookup.ts'
 import { pageOf } from './read.ts'
 import { decodeSettings, SETTINGS_KEY } from './settings.ts'

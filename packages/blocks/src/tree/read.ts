@@ -1,12 +1,20 @@
 /** Read operations on trees and bucket folders: stat, directory listing and path resolution. */
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { entriesIn, type Folder, findIn, folderOf } from '../bucket/folder.ts'
+import { type Folder, folderOf } from '../bucket/folder-cid.ts'
 import { leftOut } from '../bucket/paths.ts'
 import { bytesAt, type GetBlock } from '../dag/cid.ts'
 import { directoryEntries, type Entry, lookUp } from '../dag/listing.ts'
 import type { LeaveOut } from '../dag/names.ts'
 import { checkReadable, cidOfLink, readNode, TYPE_NAMES, type UnixfsNode } from '../dag/unixfs.ts'
+
+let bucketFolders: typeof import('../bucket/folder.ts') | undefined
+
+/** The format of buckets is a tenth of a web page's first download, and reads by key do not need it. */
+async function loadBucketFolders() {
+  bucketFolders ??= await import('../bucket/folder.ts')
+  return bucketFolders
+}
 
 export interface Stat {
   readonly cid: CID
@@ -75,6 +83,7 @@ export async function* readDirectory(
 }
 
 async function* entriesInFolder(folder: Folder, getBlock: GetBlock): AsyncGenerator<Entry, void> {
+  const { entriesIn } = await loadBucketFolders()
   for await (const { size, ...entry } of entriesIn(folder, getBlock)) yield { ...entry, dagSize: size }
 }
 
@@ -95,6 +104,7 @@ export async function resolvePath(
     if (link === undefined) throw notFound(cid, names.slice(0, depth + 1))
     if (link === 'bucket' || 'bucket' in link) {
       const folder = link === 'bucket' ? { bucket: at, prefix: '' } : link
+      const { findIn } = await loadBucketFolders()
       // A bucket key need not be a normalized path (`a//b`), so the literal text is tried first.
       const literal = typeof path === 'string' && depth === 0 ? [path] : []
       for (const key of new Set([...literal, names.slice(depth).join('/')])) {

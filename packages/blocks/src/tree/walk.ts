@@ -4,7 +4,8 @@
  */
 import { CairnError, isUnreadable } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { cidOfFolder, type Folder, folderOf, objectsIn } from '../bucket/folder.ts'
+import { objectsIn } from '../bucket/folder.ts'
+import { cidOfFolder, type Folder, folderOf } from '../bucket/folder-cid.ts'
 import { checkNotLost, isEncryptedByS3, type StoredObject, SYMLINK_TYPE } from '../bucket/object.ts'
 import { ENCRYPTED_REASON, leftOut, type PathEntry, pathsOf } from '../bucket/paths.ts'
 import type { OnUnreadable, UnreadablePart } from '../bucket/range.ts'

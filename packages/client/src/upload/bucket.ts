@@ -18,7 +18,6 @@ import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { BucketReads } from './bucket-reads.ts'
 import type { Bucket, BucketPutOptions, BucketPutResult, ListOptions } from './bucket-types.ts'
 import type { EncryptedBucket } from './encrypted-bucket.ts'
-import { digestedBlocks } from './file-digests.ts'
 import { asPut, type Put, putOf, startPut } from './put.ts'
 import { bytesOf, type Source } from './source.ts'
 import type { UploadDependencies } from './upload.ts'
@@ -84,6 +83,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
         throw new CairnError('BAD_REQUEST', `${typed} is encrypted, so its paths cannot be checked`, {
           hint: 'put the value without asPath'
         })
+      const { digestedBlocks } = await import('./file-digests.ts')
       const plain = digestedBlocks([file], { names: [], expected: etagCapture, rootName: key })
       return yield* secret === undefined ? plain : (await encryptedBucket()).file(secret, plain)
     }

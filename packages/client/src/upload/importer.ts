@@ -11,7 +11,7 @@ import { fillingCache, type TreeCache, withCache } from '../names/tree-cache.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { ChunkingRequest } from './chunking.ts'
 import type { Expect } from './expect.ts'
-import { digestedBlocks, type OnFile } from './file-digests.ts'
+import type { OnFile } from './file-digests.ts'
 import { type Put, startPut } from './put.ts'
 import type { DryRun } from './quota-check.ts'
 import { bytesOf, type DirEntry, type Source, sizeInMemory, treeOf } from './source.ts'
@@ -206,6 +206,7 @@ async function* blocksOf(
   const expected = expect === undefined ? undefined : (await import('./expect.ts')).expectation(expect, name)
   if (hash !== undefined) await loadHash(hash)
   const chunking = cdc && (await import('./chunking.ts')).contentDefined(cdc, { secret, hash })
+  const { digestedBlocks } = await import('./file-digests.ts')
   const blocks: PlainBlocks = (layout) =>
     digestedBlocks(tree, {
       chunkerFor: chunking?.chunkerFor,

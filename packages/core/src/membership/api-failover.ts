@@ -3,7 +3,7 @@
  * which of those URLs protect its token well enough, and what a member signs to prove that it answers there.
  */
 import { toUtf8 } from '../base/bytes.ts'
-import { type Reach, reachOf } from './link-servers.ts'
+import { type Reach, reachOf } from './reach.ts'
 
 /** Plain HTTP protects a token better, the fewer machines it passes. */
 const PLAIN_PROTECTION: Readonly<Record<Reach, number>> = { internet: 0, lan: 1, machine: 2 }
