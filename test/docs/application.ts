@@ -38,7 +38,7 @@ application('the programs type-check, and those for Node print the output shown 
   inFolder(async (folder) => {
     assert.equal(await typeErrorsOf(folder, programsOf(PAGE)), [])
     const runs = nodeRunsOf(PAGE)
-    assert.is(runs.length, 10)
+    assert.is(runs.length, 11)
     await mustRunAsShown(folder, runs)
   })
 )
