@@ -26,11 +26,13 @@ services:
     volumes: [one:/data]
   two:
     <<: *node
+    # biome-ignore format: tests read each command from one line
     command: [start, "--join=${CAIRN_JOIN:-}", "--listen=0.0.0.0:4001", --host=0.0.0.0, --hostname=two, --advertise=two]
     ports: ["127.0.0.1:7412:7401"]
     volumes: [two:/data]
   three:
     <<: *node
+    # biome-ignore format: tests read each command from one line
     command: [start, "--join=${CAIRN_JOIN:-}", "--listen=0.0.0.0:4001", --host=0.0.0.0, --hostname=three, --advertise=three]
     ports: ["127.0.0.1:7413:7401"]
     volumes: [three:/data]
