@@ -85,7 +85,7 @@ export const MUTANTS: Readonly<Record<string, Mutant>> = {
     needs: ['set-keep'],
     edit: {
       file: 'cli/src/commands/ref-target.ts',
-      find: '// Resolution prefers a shorter name',
+      find: '// An expired name does not resolve',
       put: 'return { root: await client.content.locate(what, { signal }) } //'
     }
   },
