@@ -84,6 +84,8 @@ async function files(client: Client): Promise<void> {
   same([await (await fetch(url)).text(), untilMs <= Date.now() + 3_600_000], ['blake', true])
 
   await client.pins.add(other.cid, { name: 'again' })
+  same(await client.pins.addAll([{ root: other.cid, name: 'batch' }]), 1)
+  same(await client.pins.rmAll(client.pins.list({ name: 'batch' })), 1)
   await client.pins.rm(other.cid, { all: true })
   same(
     (await client.pins.list()).some((pin) => pin.root.equals(other.cid)),

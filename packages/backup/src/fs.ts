@@ -94,16 +94,16 @@ export async function putPath(
   options: PutPathOptions = {}
 ): Promise<PutPathResult> {
   checkOptions('putPath', options, PUT)
-  const { signal, onProgress, onWarning, home, ref: name, lifetimeMs: lifetime, ...given } = options
-  const { ack = 'all', strict = true } = given
+  const { signal, onProgress, onWarning, home, ref: name, lifetimeMs: lifetime, ...rest } = options
+  const { ack = 'all', strict = true } = rest
   checkPath(path)
-  if (name === undefined && (lifetime ?? given.keep) !== undefined)
+  if (name === undefined && (lifetime ?? rest.keep) !== undefined)
     throw new TypeError('the options keep and lifetimeMs of putPath need a ref')
   return await call(hostOf(client, options), { signal }, async (context) => {
     const upload = await preparePut(context, resolve(path)) // a relative - would be stdin
-    const encrypt = await client.content.encrypts({ ref: name, encrypt: given.encrypt, signal })
+    const encrypt = await client.content.encrypts({ ref: name, encrypt: rest.encrypt, signal })
     const { result, files, selection } = await upload({
-      ...omitUndefined({ ...given, name, lifetime }),
+      ...omitUndefined({ ...rest, name, lifetime }),
       ack,
       strict,
       encrypt
