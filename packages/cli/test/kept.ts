@@ -80,10 +80,7 @@ kept('putting the wrong folder twice retains the original for a month', async ()
     assert.match(reported.stderr, /this replaced most of photos \(2\.5 MB\); .* until \d{4}-.* as photos@1/)
     await writeFile(wrong, 'wrong again')
     assert.is((await cairn('put', wrong, '--name', 'photos')).exit, 0)
-    assert.match(
-      (await cairn('ref', 'log', 'photos')).stdout,
-      new RegExp(` 1 +${cid} .+ UTC +kept until \\d{4}-`)
-    )
+    assert.match((await cairn('ref', 'log', 'photos')).stdout, new RegExp(` 1 +${cid} +kept until \\d{4}-`))
     assert.is((await cairn('cat', 'photos@1/a.txt')).stdout, 'a')
     assert.is((await cairn('gc', '--now')).exit, 0)
     assert.is((await cairn('cat', 'photos@1/a.txt')).stdout, 'a', 'nothing of it was collected')

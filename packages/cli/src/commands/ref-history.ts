@@ -6,7 +6,7 @@ import { splitOwner } from '@cairn/client/internal'
 import { isReplacedVersion } from '@cairn/core'
 import type { Command } from 'commander'
 import { printChanges } from '../output/changes.ts'
-import { momentText, operand, safe } from '../output/format.ts'
+import { operand, safe } from '../output/format.ts'
 import { acknowledgedBy, refLine, untilText } from '../output/refs.ts'
 import { parseCount } from '../session/parse.ts'
 import { act, type Program, type Session } from '../session/session.ts'
@@ -37,8 +37,8 @@ async function log({ out, signal, ...session }: Session, typed: string): Promise
     const { sequence, root, timeMs } = entry
     return { name, sequence, root: root?.toString(), timeMs, what: stateText(name, entry) }
   })
-  await out.list(rows, ['>SEQ', 'CID', '', ''], ({ sequence = '-', root = '(removed)', timeMs, what }) => {
-    return [String(sequence), root, timeMs === undefined ? '' : momentText(timeMs), what]
+  await out.list(rows, ['>SEQ', 'CID', ''], ({ sequence = '-', root = '(removed)', what }) => {
+    return [String(sequence), root, what]
   })
 }
 
