@@ -149,10 +149,26 @@ paths(
     assert.match(await messageOf(getPath(client, 'site', '')), 'TypeError')
     assert.match(await messageOf(putPath(client, at('absent'))), 'ENOENT')
     assert.match(await messageOf(putPath(client, at('site'), { keep: 3 })), /TypeError.*need a ref/)
+    assert.match(await messageOf(putPath(client, at('site'), { ref: {} } as object)), /TypeError.*a name/)
+    assert.match(await messageOf(putPath(client, at('site'), { exclude: '*' } as object)), /TypeError.*array/)
     assert.is((await failureOf(getPath(client, 'absent', at('copy')))).code, 'NOT_FOUND')
     const link = 'https://files.example/open/bafkqaaa/a.txt'
     assert.is((await failureOf(getPath(client, link, at('copy')))).code, 'BAD_REQUEST')
     assert.equal([await client.pins.list(), existsSync(at('copy'))], [[], false])
+  })
+)
+
+paths(
+  'a listener that throws fails its call, and nothing else',
+  withSite(async ({ client, at }) => {
+    const mine = new Error('mine')
+    const onProgress = () => {
+      throw mine
+    }
+    const errorOf = (call: Promise<unknown>) => call.then(String, (error: unknown) => error)
+    assert.is(await errorOf(putPath(client, at('site'), { onProgress })), mine)
+    const { cid } = await putPath(client, at('site'))
+    assert.is(await errorOf(getPath(client, cid, at('copy'), { onProgress })), mine)
   })
 )
 

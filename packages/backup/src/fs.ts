@@ -85,8 +85,8 @@ const PUT: KnownOptions<PutPathOptions> = {
 
 /**
  * Stores a local file or folder, as `cairn put` does, and encrypts it where `client.put` would. Call it again
- * to resume: blocks that are stored already are not sent again.
- * @throws the error of the file system, such as ENOENT, if the path cannot be read
+ * to resume: blocks that are stored already are not sent again. Sockets, pipes and devices are left out.
+ * @throws ENOENT if the path does not exist; CairnError FORBIDDEN if a file cannot be read
  */
 export async function putPath(
   client: Client,
@@ -97,6 +97,12 @@ export async function putPath(
   const { signal, onProgress, onWarning, home, ref: name, lifetimeMs: lifetime, ...rest } = options
   const { ack = 'all', strict = true } = rest
   checkPath(path)
+  if (name !== undefined && typeof name !== 'string')
+    throw new TypeError(
+      'the option ref of putPath must be a name; keep and lifetimeMs are options of their own'
+    )
+  if (rest.exclude !== undefined && !Array.isArray(rest.exclude))
+    throw new TypeError('the option exclude of putPath must be an array of patterns')
   if (name === undefined && (lifetime ?? rest.keep) !== undefined)
     throw new TypeError('the options keep and lifetimeMs of putPath need a ref')
   return await call(hostOf(client, options), { signal }, async (context) => {

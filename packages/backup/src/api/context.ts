@@ -70,18 +70,43 @@ export function contextOf(
 
 type OptionalCall = { [K in keyof CallOptions]: CallOptions[K] | undefined }
 
-/** Runs one call of a program. If it is cancelled, it rejects with the signal's reason. */
+/**
+ * Runs one call of a program. If it is cancelled, it rejects with the signal's reason. A listener that throws
+ * cancels it too, because events also come from timers, where nobody could catch the error.
+ */
 export async function call<T>(
   host: BackupHost,
   options: OptionalCall,
   work: (context: Context) => Promise<T>
 ): Promise<T> {
-  const context = contextOf(host, options)
-  context.signal.throwIfAborted()
+  const { signal, reporter } = contextOf(host, options)
+  const failed = new AbortController()
+  const context = {
+    ...host,
+    signal: AbortSignal.any([signal, failed.signal]),
+    reporter: abortingOnError(reporter, failed)
+  }
+  signal.throwIfAborted()
   try {
-    return await work(context)
+    const result = await work(context)
+    failed.signal.throwIfAborted()
+    return result
   } catch (error) {
     context.signal.throwIfAborted() // the failures of a cancelled call are its consequences
     throw error
   }
+}
+
+function abortingOnError(reporter: Reporter, failed: AbortController): Reporter {
+  const guarded =
+    <T>(listener: (value: T) => void) =>
+    (value: T): void => {
+      try {
+        listener(value)
+      } catch (error) {
+        failed.abort(error)
+      }
+    }
+  const { info, warn, emit, showsProgress } = reporter
+  return { info: guarded(info), warn: guarded(warn), emit: guarded(emit), showsProgress }
 }
