@@ -15,7 +15,7 @@ export async function existingTarget(
   if (stats === undefined) return {}
   if (stats.isSymbolicLink() && !replacesLink) {
     throw new CairnError('FILE_EXISTS', `${target}: a symlink is in the way`, {
-      hint: 'move it away, or name the path that it leads to with -o'
+      hint: 'move it away, or give the path that it leads to as the target'
     })
   }
   const own = stats.mode & 0o7777

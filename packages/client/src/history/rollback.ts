@@ -22,6 +22,8 @@ export async function rollBack(
   name: string,
   { sequence, onProgress, signal }: RollbackOptions
 ): Promise<Rollback> {
+  if (sequence !== undefined && !Number.isInteger(sequence))
+    throw new TypeError('the option sequence of refs.rollback must be a whole number')
   const now = await refs.get(name, { signal })
   // The trash has the files of a deletion even when the state before it has been collected.
   const hasEdits = facetsOf(now.metadata).bucket?.dedup !== undefined

@@ -149,6 +149,7 @@ export function createMirrors(
       }
     },
     async waitFor({ owner, name }, { signal, onProgress } = {}) {
+      if (name === undefined) throw new TypeError('mirrors.waitFor takes the result of add, get or list')
       for (;;) {
         signal?.throwIfAborted()
         const mirror = await decorate(await find(`${owner}/${name}`, signal))

@@ -59,7 +59,7 @@ const CALLS: readonly (readonly [command: string, call: string])[] = [
   [`cairn status (baf${ARG})`, "client.status('$1')"],
   ['cairn status', 'client.status()'],
   [`cairn ls (baf${ARG}|Qm${ARG})`, "client.ls('$1')"],
-  ['cairn ls', 'client.pins.list()'],
+  ['cairn ls', 'client.refs.list() or client.pins.list()'],
   ['cat FILE \\| cairn put -', 'client.put(createReadStream(FILE))'],
   ['cairn put PATH --name NAME', 'client.put(DATA, { ref: NAME })'],
   ['cairn cat NAME/KEY', "client.get('NAME/KEY')"],
