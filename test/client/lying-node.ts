@@ -141,7 +141,9 @@ function honestly(at: Site, want: { name: string; sequence: number; root: string
   assert.ok(at.signed.length > 0)
   for (const body of at.signed.splice(0)) {
     const { root, electorate, voters, history, network, owner, name, sequence, ...rest } = body
-    assert.equal(rest, { ...rest, epoch: 0, since: 1, replicas: 3, lifetimeMs: 0, keep: 1, metadata: [] })
+    assert.equal(rest, { ...rest, epoch: 0, since: 1, replicas: 3, lifetimeMs: 0, keep: 1 })
+    const keys = body.metadata.map(({ key }) => key)
+    assert.equal(keys, ['root.times']) // the client adds them itself
     assert.equal([network, owner, name, sequence], [at.network, at.key.id, want.name, want.sequence])
     assert.ok([...electorate, ...voters.flat()].every((peer) => members.has(peer)))
     assert.is(electorate.length, 3)
@@ -294,7 +296,8 @@ lying(
         const old = {
           sequence: 2,
           predecessors: [first.hash],
-          history: [{ sequence: 1, root: CID.parse(one).bytes }]
+          history: [{ sequence: 1, root: CID.parse(one).bytes }],
+          metadata: readRef(first.record, at.network, unread).metadata
         }
         return { type: 'draft', body: toHex(encodeRefBody({ ...body, ...old })), chain: [proof] }
       }
@@ -391,7 +394,14 @@ lying(
     assert.equal([...ranks], [[`${at.network} site`, { epoch: 0, sequence: 2 }]])
     at.signed.splice(0)
     const alone = [at.net.at(0).id]
-    const anew = { sequence: 1, predecessors: [], history: [], electorate: alone, voters: [alone] }
+    const anew = {
+      sequence: 1,
+      predecessors: [],
+      history: [],
+      electorate: alone,
+      voters: [alone],
+      metadata: []
+    }
     const body = (draft: Json) =>
       toHex(encodeRefBody({ ...decodeRefBody(fromHex(String(draft.body))), ...anew }))
     at.liar.lie = ({ path, method }, answer) => {
