@@ -10,7 +10,7 @@ import { type RestoreClaimsDeps, restoreClaims } from '../claims/restore-claims.
 import { titleOf } from '../health/name-status.ts'
 import type { WalkOptions, WalkResult } from '../health/walker.ts'
 import { ownKeyIds } from '../shell/own-keys.ts'
-import { type ClaimRepair, checkName, type Walk } from './name-check.ts'
+import { type ClaimRepair, checkName, isClaimedHere, type Walk } from './name-check.ts'
 import { type NameWalkDeps, walkOwnNames, walkTogether } from './name-walk.ts'
 
 export type ClaimWalkDeps = NameWalkDeps & RestoreClaimsDeps
@@ -22,13 +22,18 @@ export function restoreAllClaims(shell: ClaimWalkDeps, options: WalkOptions): Pr
   )
 }
 
-/** The same for the claims that no inventory lists, so that only those are requested from their holders. */
+/**
+ * The same for the claims that no inventory lists, so that only those are requested from their holders. The
+ * names of an absent sibling are left to their renewal, which also ends the claims that it has made.
+ */
 export function restoreUnlistedClaims(shell: ClaimWalkDeps, options: WalkOptions): Promise<WalkResult> {
   return walkOwnNames(shell, options, async (walk, names) => {
     await walkTogether(walk, names) // otherwise each name would send inquiries of its own
-    await checkClaims(shell, walk, names, ({ record }, keys) =>
-      shell.sleepers.withoutListedClaim(keys, claimantsOf(shell, record, ownKeyIds(shell)).protecting)
-    )
+    await checkClaims(shell, walk, names, async ({ record }, keys) => {
+      if (!isClaimedHere(shell, record)) return new Set()
+      const { protecting } = claimantsOf(shell, record, ownKeyIds(shell))
+      return await shell.sleepers.withoutListedClaim(keys, protecting)
+    })
   })
 }
 

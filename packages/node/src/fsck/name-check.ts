@@ -99,7 +99,7 @@ export async function checkName(walk: Walk, listed: RefRecord, repair?: ClaimRep
 }
 
 /** Whether all claims of the name have this node's key. Others may have been stored through any node. */
-function isClaimedHere({ claimer, id }: NameCheckDeps, { owner }: RefRecord): boolean {
+export function isClaimedHere({ claimer, id }: NameCheckDeps, { owner }: RefRecord): boolean {
   return claimer.shared || owner === id
 }
 
