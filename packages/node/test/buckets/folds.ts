@@ -14,6 +14,8 @@ import { scoped } from '../support/scope.ts'
 const folds = suite('deltas and folds on real nodes')
 
 const NAME = 'busy'
+/** The first commit may only open the log. The others have the 16 keys from which a fold writes a delta. */
+const BURST = { commits: 3, keys: 8 }
 const config = { collectGraceMs: 3_000, collectIntervalMs: 200 }
 
 function put(key: string, content = key): Change {
@@ -44,6 +46,13 @@ async function openBucket(first: CairnNode) {
   }
   let count = 0
   const write = (node: CairnNode) => change(node, [put(`new/${count++}`)])
+  /** Enough for a busy bucket on any machine, however long the pause before it was. */
+  const writeBurst = async (node: CairnNode): Promise<void> => {
+    for (let i = 0; i < BURST.commits; i++) {
+      const changes = Array.from({ length: BURST.keys }, () => put(`new/${count++}`))
+      await change(node, changes)
+    }
+  }
   await first.buckets.create(NAME)
   const filling = Array.from({ length: 200 }, (_, i) => put(`old/${i}`, 'shared'))
   await change(first, filling)
@@ -51,7 +60,7 @@ async function openBucket(first: CairnNode) {
     model,
     change,
     write,
-    untilDelta: (node: CairnNode) => eventually(() => write(node).then(() => isDelta(node)), 'a delta'),
+    untilDelta: (node: CairnNode) => eventually(() => writeBurst(node).then(() => isDelta(node)), 'a delta'),
     async checkListing(node: CairnNode) {
       const { entries } = await node.buckets.page(NAME, { limit: 10_000 })
       const keys = entries.map((entry) => ('key' in entry ? entry.key : ''))
