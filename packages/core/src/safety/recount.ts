@@ -292,10 +292,10 @@ function inquire(state: Recounts, recount: Recount, context: RecountContext, now
   if (rpc.length === 0) return conclude(state, recount, context, nowMs)
   const actions: RecountAction[] = []
   const tokens: number[] = []
-  for (const [to, asked] of Map.groupBy(rpc, ({ to }) => to)) {
+  for (const [to, queries] of Map.groupBy(rpc, ({ to }) => to)) {
     for (const [i, { flag, blocks }] of batchesFor(
       to,
-      asked.map(({ block }) => block)
+      queries.map(({ block }) => block)
     ).entries()) {
       const token = WITH_IN_FLIGHT + flag + state.tokens.next++
       tokens.push(token)
