@@ -182,6 +182,11 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'forks-claimed':
     case 'ref-siblings':
     case 'ref-clock':
+    case 'ref-archived':
+    case 'ref-archive-scanned':
+    case 'ref-archive-damaged':
+    case 'ref-wake':
+    case 'ref-merge':
       return onRefEvent(core.refs, refContext(core, dataMs), event)
     case 'mirror':
     case 'mirror-hold':

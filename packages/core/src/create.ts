@@ -70,7 +70,11 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   updateScheme(reconciler, ownRecord)
   const { tokens } = reconciler.listings
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
-  const refs = createRefs({ ...stored, hasRoster }, { self: id, crypto, replicas: config.replicas }, nowMs)
+  const refs = createRefs(
+    { ...stored, hasRoster },
+    { self: id, crypto, replicas: config.replicas, cacheMax: config.refCacheMax },
+    nowMs
+  )
   const roster = refs.roster ?? (byInvite ? createNodeRoster() : undefined)
   if (roster !== undefined) updateRoster(roster, ownRecord)
   if (roster !== undefined && options.isAmongFriends === true) {

@@ -266,6 +266,28 @@ export {
 export * from './placement/placement.ts'
 export { type PlacementMember, weightOf } from './placement/rendezvous.ts'
 export { seatIn, votersIn } from './placement/seating.ts'
+export {
+  type ArchivePage,
+  type ArchiveQuery,
+  type ArchiveRow,
+  DUE_AT_START,
+  EMPTY_PAGE,
+  type RefArchive
+} from './refs/archive.ts'
+export {
+  type ArchivedItem,
+  addToSum,
+  compareArchives,
+  EXCHANGED_MAX,
+  rangeRequestCodec,
+  rangeSummariesCodec,
+  type SharedArchive,
+  type SummedPartition,
+  summarizeRanges,
+  sumOfDigest,
+  totalSum
+} from './refs/archive-comparison.ts'
+export { entriesToExchange } from './refs/archive-merge.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { barredRefs, canVote, catchingUp } from './refs/eligibility.ts'
@@ -274,6 +296,7 @@ export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export type { RefSelection } from './refs/listing.ts'
+export { checkRefState, joinStates, recordsInState } from './refs/local-ref.ts'
 export { REF_PAGE } from './refs/messages.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
@@ -332,7 +355,7 @@ export {
 export { hasMajorities } from './refs/rules/directory.ts'
 export type { Draft, RefUpdateOptions, RefWant } from './refs/rules/draft.ts'
 export { draftProblem, hasExpectedVoters } from './refs/rules/draft-check.ts'
-export { type KnownRef, type RefEntry, readEntry, recordsOf } from './refs/rules/entry.ts'
+export { type KnownRef, type RefEntry, readEntry, recordsOf, refEntryCodec } from './refs/rules/entry.ts'
 export { noQuorum, refFailure } from './refs/rules/errors.ts'
 export { expiredEncryption } from './refs/rules/expired-encryption.ts'
 export {
@@ -402,6 +425,7 @@ export {
 } from './refs/rules/metadata.ts'
 export * from './refs/rules/name.ts'
 export { leavesLogIntact } from './refs/rules/open-log.ts'
+export { type RefClass, type RefPartition, refClassCodec } from './refs/rules/partitions.ts'
 export {
   adoptedUploads,
   changeByPut,
@@ -485,17 +509,16 @@ export {
   type RefWriter
 } from './refs/rules/writer.ts'
 export * from './refs/siblings.ts'
-export { type RefAction, type RefEvent, unkeptRefs } from './refs/state.ts'
+export { type RefAction, type RefEvent, type RefWrite, unkeptRefs } from './refs/state.ts'
 export {
-  checkRefLimit,
-  checkRefState,
   dropRef,
+  isPartitionStoredBy,
   isStoredBy,
-  joinStates,
   onlineLearners,
   onlineSlotLearners,
   REFS_MAX,
-  recordsInState,
+  refusalOf,
+  storedRef,
   tableWarning
 } from './refs/table.ts'
 export { unfinishedPin } from './refs/unfinished-pins.ts'
@@ -631,11 +654,13 @@ export {
   type Uplink
 } from './uplink/uplink.ts'
 export {
+  archivePeers,
   haveAllAttended,
   isLeaseRenewed,
   leaseHereMs,
   logView,
   mayMissOnlineMembers,
+  partitionsToWake,
   possibleHolderCount,
   seatHere,
   storingNodeCount

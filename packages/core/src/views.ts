@@ -14,14 +14,16 @@ import { isSmall, neighboursOf } from './membership/neighbours.ts'
 import { requestSlackMs } from './membership/round-trips.ts'
 import type { KeptMember } from './membership/state.ts'
 import { members } from './membership/swim.ts'
-import { hasFingerprintSums, listsByKey } from './membership/version.ts'
+import { hasFingerprintSums, hasRefArchive } from './membership/version.ts'
 import { isWorthMirroring } from './mirrors/discovery.ts'
 import type { MirrorContext } from './mirrors/mirrors.ts'
 import { isAsleep, isPeerOnline, onlineMembers } from './placement/holders.ts'
+import { wakingRule } from './refs/archive-waking.ts'
 import { eligibilityFor } from './refs/eligibility.ts'
 import { restoreDowntime, withDowntime } from './refs/friends.ts'
 import { restoreRoster, withRoster } from './refs/roster.ts'
 import { facetsOf } from './refs/rules/meaning.ts'
+import type { RefPartition } from './refs/rules/partitions.ts'
 import { majorityOf, refId } from './refs/rules/record.ts'
 import type { RefContext } from './refs/state.ts'
 import { changedSince, knownRef } from './refs/table.ts'
@@ -45,11 +47,22 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     nowMs,
     isStarting,
     isAlive: (peer) => membership.table.known.get(peer)?.member.state === 'alive',
-    listsByKey: (peer) => listsByKey(membership.table.known.get(peer)?.member.version ?? ''),
+    hasArchive: (peer) => hasRefArchive(membership.table.known.get(peer)?.member.version ?? ''),
     isIdle: membership.idleness.isIdle,
     slackMs: requestSlackMs(membership.probing.roundTrips),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)
   }
+}
+
+/** Tells the partitions of the archive whose refs must be loaded now. */
+export function partitionsToWake(core: Core, nowMs: number): (partition: RefPartition) => boolean {
+  return wakingRule(core.refs, refContext(core, nowMs))
+}
+
+/** The other online nodes with which this one compares its archive. */
+export function archivePeers(core: Core): PeerId[] {
+  const { hasArchive } = refContext(core, 0)
+  return onlineMembers(core.holders).filter((peer) => peer !== core.self && hasArchive?.(peer))
 }
 
 /** @param owner the key that owns the buckets */

@@ -259,6 +259,7 @@ async function start(
     }
   })
   const refFiles = await openRefFiles(home.path, network.id, crypto, log, backlog, counters)
+  ending.add(() => withinLimit(refFiles.close()))
   const reading = { network: network.id, crypto, log }
   const mirrorFiles = await openMirrorFiles(home.path, reading)
   const claimer = await claimerOf(network, home.identity, cryptoFor)

@@ -22,7 +22,8 @@ interface LevelOptions {
 const lockHolders = new WeakMap<Inode, Process>()
 
 const keyOf = (key: Bytes): string => (Buffer.isBuffer(key) ? key : Buffer.from(key)).toString('latin1')
-const decode = (bytes: Buffer, encoding = 'utf8') => (encoding === 'utf8' ? `${bytes}` : Buffer.from(bytes))
+const decode = (bytes: Buffer, encoding = 'utf8') =>
+  encoding === 'buffer' || encoding === 'view' ? Buffer.from(bytes) : `${bytes}`
 
 class Level {
   readonly location: string

@@ -91,7 +91,9 @@ export const DATA_DEFAULTS = {
    */
   keepEndedMs: 8 * 24 * 3_600_000,
   /** Interval between a node's sweeps for leaked claims (`gc/leaks.ts`). */
-  checkClaimsMs: 7 * 24 * 3_600_000
+  checkClaimsMs: 7 * 24 * 3_600_000,
+  /** Recent or expiring pins and removed names that stay in memory, at about 10 KiB each. */
+  refCacheMax: 2_048
 }
 
 export type DataConfig = Readonly<typeof DATA_DEFAULTS>

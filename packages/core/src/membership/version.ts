@@ -1,6 +1,6 @@
 /**
  * The version that a node gossips, such as `1.2.3+kf4`: its number, and then build metadata. It decides which
- * peers are refused, and whether a node can compare fingerprint sums and list refs by key.
+ * peers are refused, and whether a node can compare fingerprint sums and has an archive of refs.
  */
 
 /**
@@ -11,7 +11,7 @@ export const OLDEST_RELEASE = '0.6.0'
 
 /** The letter by which a node announces that it can compute fingerprint sums. */
 const SUMS = 'f'
-/** The letter of a node that answers `ref-list-keys`, which those of `OLDEST_RELEASE` do not. */
+/** The letter of a node that archives refs and lists them by key, which those of `OLDEST_RELEASE` do not. */
 const KEYS = 'k'
 /** A node of `OLDEST_RELEASE` refuses a peer whose version does not end in this protocol level. */
 const LEVEL = 4
@@ -29,7 +29,7 @@ export function hasFingerprintSums(version: string): boolean {
   return version.split('+')[1]?.includes(SUMS) === true
 }
 
-export function listsByKey(version: string): boolean {
+export function hasRefArchive(version: string): boolean {
   return version.split('+')[1]?.includes(KEYS) === true
 }
 

@@ -5,13 +5,18 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { onlineMembers } from '../placement/holders.ts'
+import type { ArchivePage } from './archive.ts'
+import { scanArchive } from './archive-scans.ts'
 import { type DirectoryMessage, NAMES_PAGE, WANTED_MAX } from './directory-messages.ts'
 import type { Adoption, NameDirectory, Pull } from './directory-state.ts'
+import type { LocalRef } from './local-ref.ts'
 import { directoryBytes, NO_ENTRY } from './registration.ts'
 import { hasMajorities, isListedEntry, isOpening, needsAdoption, unanimous } from './rules/directory.ts'
 import { ENTRY_BYTES_MAX, type RefEntryBytes, writeEntry } from './rules/entry.ts'
+import { LISTING_KEYS } from './rules/listing-keys.ts'
 import type { RefRecord } from './rules/record.ts'
 import {
+  type LoopbackContext,
   mergePeerEntry,
   persist,
   persistDue,
@@ -20,7 +25,7 @@ import {
   type RefContext,
   type Refs
 } from './state.ts'
-import { directoryRecord, ensureRef, knownRef, type LocalRef, storedIds, verifyEntry } from './table.ts'
+import { directoryRecord, ensureRef, knownRef, storedIds, storedRef, verifyEntry } from './table.ts'
 
 /** Delay before a request or an announcement is repeated, ms. */
 const RETRY_MS = 1_000
@@ -101,21 +106,37 @@ export function advanceAdoption(refs: Refs, context: RefContext, directory: Name
 /** Answers as a source. */
 export function onNames(
   refs: Refs,
-  context: RefContext,
+  context: LoopbackContext,
   directory: NameDirectory,
   { from, message: { token, after, wanted, ...message } }: Received<'ref-names'>
 ): RefAction[] {
-  const { table } = refs
   const merged = mergePeerEntry(refs, context, directory.id, message.directory)
-  const local = table.stored.get(directory.id)
+  const local = refs.table.stored.get(directory.id)
   if (local?.entry.best === undefined) return merged
+  if (wanted.length > 0) {
+    const entries = entriesOf(refs, wanted)
+    return [...merged, { type: 'send', to: from, message: { type: 'ref-named', token, ids: [], entries } }]
+  }
+  const query = { keys: [LISTING_KEYS.removedNames], owner: undefined, after, limit: NAMES_PAGE }
+  const answered = scanArchive(refs, context, query, (removed) => {
+    if ('failure' in removed) return [] // the request is repeated
+    const reply = {
+      type: 'ref-named',
+      token,
+      ids: namesAfter(refs, after, removed),
+      entries: []
+    } satisfies DirectoryMessage
+    return persist(refs, local, { type: 'reply', to: from, message: reply })
+  })
+  return [...merged, ...answered]
+}
+
+/** A page of the names in memory and in the archive. Only the last page is short. */
+function namesAfter({ table }: Refs, after: string | undefined, removed: ArchivePage): string[] {
   const isListed = (id: string) =>
-    id !== directory.id && isListedEntry((table.stored.get(id) as LocalRef).entry)
-  const rest = wanted.length > 0 ? [] : storedIds(table).filter((id) => id > (after ?? '') && isListed(id))
-  const reply = { token, ids: rest.slice(0, NAMES_PAGE), entries: entriesOf(refs, wanted) }
-  const sent = { to: from, message: { type: 'ref-named', ...reply } } as const
-  if (wanted.length > 0) return [...merged, { type: 'send', ...sent }]
-  return [...merged, ...persist(refs, local, { type: 'reply', ...sent })]
+    id !== table.directoryId && isListedEntry((table.stored.get(id) as LocalRef).entry)
+  const inMemory = storedIds(table).filter((id) => id > (after ?? '') && isListed(id))
+  return [...new Set([...inMemory, ...removed.refs.map(({ id }) => id)])].sort().slice(0, NAMES_PAGE)
 }
 
 /** The first entries that fit one message. */
@@ -123,7 +144,7 @@ function entriesOf({ table }: Refs, ids: readonly string[]): RefEntryBytes[] {
   const entries: RefEntryBytes[] = []
   let size = 0
   for (const id of ids) {
-    const entry = table.stored.get(id)?.entry
+    const entry = storedRef(table, id)?.entry
     const written = entry === undefined ? NO_ENTRY : writeEntry(entry)
     for (const { record, receipts } of written.records) {
       size += receipts.reduce((sum, { length }) => sum + length + 2, record.length + 8)
@@ -145,7 +166,7 @@ export function onNamed(
   const pull = adoption?.pulls.get(from)
   if (adoption?.phase !== 'pulling' || pull?.token !== token) return []
   const storeRef = (id: string): void => {
-    if (!table.stored.has(id)) persistSoon(refs, context, ensureRef(table, id, true))
+    if (storedRef(table, id) === undefined) persistSoon(refs, context, ensureRef(table, id, true))
   }
   const actions: RefAction[] = []
   if (pull.missing.length === 0) {

@@ -2,11 +2,13 @@
  * Answers to the requests that make up quorums of readers. One that must not count is marked in its token.
  */
 import type { PeerId } from '../base/block.ts'
+import { EMPTY_PAGE, type ScanResult } from './archive.ts'
+import { scanArchive } from './archive-scans.ts'
 import { isConfirmationToken } from './confirmation.ts'
 import { canVote, eligibilityFor, eligibilityToList } from './eligibility.ts'
 import type { ListContext } from './listing.ts'
-import { listPage } from './listing-pages.ts'
-import { ABSTAINED, type ListRequest, type RefMessage } from './messages.ts'
+import { archiveQueryOf, listPage } from './listing-pages.ts'
+import { ABSTAINED, type PageRequest, type RefMessage } from './messages.ts'
 import { afterCheck } from './rollback-check.ts'
 import { entryDigest, writeEntry } from './rules/entry.ts'
 import { type LoopbackContext, type RefAction, type Refs, sendTo } from './state.ts'
@@ -43,18 +45,24 @@ export function onQuery(
   })
 }
 
+/** A node that cannot read its archive stays silent. */
 export function onList(
   refs: Refs,
   outer: LoopbackContext,
-  { from, message }: { from: PeerId; message: ListRequest },
+  { from, message }: { from: PeerId; message: PageRequest },
   isExpired: ListContext['isExpired']
 ): RefAction[] {
   return afterCheck(refs, outer, {
     eligibility: (context) => eligibilityToList(refs, context),
-    respond(context, isEligible) {
-      const token = isEligible ? message.token : message.token + ABSTAINED
-      const page = listPage(refs.antiEntropy, refs.table, { isExpired }, { ...message, token })
-      return sendTo(refs, context, from, page)
+    respond(checked, isEligible) {
+      const answer = (archived: ScanResult, context: LoopbackContext): RefAction[] => {
+        if ('failure' in archived) return []
+        const token = isEligible ? message.token : message.token + ABSTAINED
+        const page = listPage(refs.antiEntropy, refs.table, { isExpired }, { ...message, token }, archived)
+        return refs.table.archive?.isAvailable() === false ? [] : sendTo(refs, context, from, page)
+      }
+      const query = archiveQueryOf(message)
+      return query === undefined ? answer(EMPTY_PAGE, checked) : scanArchive(refs, checked, query, answer)
     }
   })
 }

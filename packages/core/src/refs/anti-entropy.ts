@@ -18,10 +18,11 @@ import {
 import { createKeyIndex } from './key-index.ts'
 import { type ListAction, type ListContext, type Listings, listingsTick, onListed } from './listing.ts'
 import { createListingIndex } from './listing-index.ts'
+import type { LocalRef } from './local-ref.ts'
 import type { RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
 import { refSlot } from './rules/record.ts'
-import { dropRef, isStoredBy, type LocalRef, onlineLearners, type RefTable, replicasOf } from './table.ts'
+import { dropRef, isStoredBy, onlineLearners, type RefTable, replicasOf } from './table.ts'
 import { createRefWorklist, type RefWorklist, refsToVisit } from './worklist.ts'
 
 /** Interval between anti-entropy rounds, ms. */
@@ -168,7 +169,7 @@ function handOver(
  * Whether this node must store a ref: by placement, as a voter, or to remember its own vote. A stand-in for
  * sleepers keeps it too, or it would receive every ref each night, and hand it back each morning.
  */
-function mustStore(table: RefTable, holders: Holders, { entry, ballot }: LocalRef): boolean {
+export function mustStore(table: RefTable, holders: Holders, { entry, ballot }: LocalRef): boolean {
   if (ballot.vote !== undefined || ballot.floor > 0) return true
   const partition = { slot: refSlot(entry.id), replicas: replicasOf(table, entry) }
   return isStoredBy(table, holders, entry.id, table.self) || mayStandIn(holders, table.self, partition)

@@ -5,9 +5,10 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { onlineMembers } from '../placement/holders.ts'
+import { hasAllNames } from './archive-waking.ts'
 import { hasLostState } from './eligibility.ts'
 import { floorRenewals } from './floor-renewals.ts'
-import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
+import { ABSTAINED, isAbstention, type RefMessage, WITHOUT_PINS } from './messages.ts'
 import { isRecovery } from './rules/ballot.ts'
 import { floorOf, isBelowFloor, isCovered, openGroups, type Sources } from './rules/catch-up.ts'
 import { isListedEntry, registrarGroups } from './rules/directory.ts'
@@ -22,7 +23,7 @@ import {
   type RefContext,
   type Refs
 } from './state.ts'
-import { directoryRecord, ensureRef, isStoredBy, knownRef, type LocalRef } from './table.ts'
+import { directoryRecord, ensureRef, isStoredBy, knownRef, storeRef } from './table.ts'
 import { advanceCounter, type CatchUp, latestCounter, type PeerCopy } from './voter-state.ts'
 
 /** Interval between checks and between retransmissions, ms. */
@@ -35,6 +36,9 @@ const RECOPY_MS = 5_000
 const TOKEN_OFFSET = 2 ** 44
 
 export const isCatchUpToken = (token: number): boolean => Math.floor(token / TOKEN_OFFSET) % 2 === 1
+
+/** Pins get no floor, and there may be millions. The archived ones come by anti-entropy. */
+const nextToken = (refs: Refs): number => TOKEN_OFFSET + WITHOUT_PINS + refs.nextToken++
 
 /** Starts a catch-up if the node is behind, or if its last run left names blocked. */
 export function createCatchUp({ table, voter }: Refs): CatchUp | undefined {
@@ -121,14 +125,14 @@ function setFloors(refs: Refs, context: RefContext, catchUp: CatchUp): RefAction
   const { table, voter, roster, directory } = refs
   const { blocked, finished, recovered } = catchUp
   const { isBehind } = voter
-  if (isBehind && !knowsAllNames(refs, context, catchUp)) return []
+  if (isBehind && !(hasAllNames(refs) && knowsAllNames(refs, context, catchUp))) return []
   const isCopied = (peer: PeerId) => peer === table.self || finished.has(peer)
   const hasRoster = roster !== undefined && directory?.hasRoster !== false && !context.isIsolated
   const knowsProposals = hasRoster && [...roster.nodes.keys()].every(isCopied)
   catchUp.knowsProposals = knowsProposals
   const actions: RefAction[] = []
   for (const id of isBehind ? [...table.stored.keys()] : [...blocked]) {
-    const local = table.stored.get(id) as LocalRef
+    const local = storeRef(table, id)
     const { entry, ballot } = local
     if (recordsOf(entry).length === 0) continue
     // All records of a pin have one root, and nothing would repair a pin that lacks a quorum.
@@ -164,7 +168,7 @@ function advanceCopy(
   const previous = finished.get(peer)
   if (previous !== undefined && previous.abstained !== 'all' && previous.abstained.size === 0) return []
   const copy: PeerCopy = running.get(peer) ?? {
-    token: TOKEN_OFFSET + refs.nextToken++,
+    token: nextToken(refs),
     after: undefined,
     wanted: new Set(),
     abstained: new Set(),
@@ -207,7 +211,7 @@ export function onCopied(
     copy.wanted.delete(message.id)
     if (copy.wanted.size > 0) return actions
   }
-  copy.token = TOKEN_OFFSET + refs.nextToken++
+  copy.token = nextToken(refs)
   if (copy.wanted.size > 0 || copy.after !== null) return [...actions, ...requestsOf(context, from, copy)]
   catchUp.running.delete(from)
   catchUp.finished.set(from, copy)
@@ -225,7 +229,7 @@ function storeCopiedRef(refs: Refs, context: RefContext, catchUp: CatchUp, id: s
   recordEpoch(catchUp, local.entry)
   const mayBeVoter = voter.isBehind && roster !== undefined && isListedEntry(local.entry)
   if (!local.stored && (mayBeVoter || isStoredBy(table, context.holders, id, table.self)))
-    persistSoon(refs, context, ensureRef(table, id, true))
+    persistSoon(refs, context, storeRef(table, id))
 }
 
 /**

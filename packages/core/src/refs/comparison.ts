@@ -16,7 +16,7 @@ import {
   sharedWith,
   totalDigest
 } from './shared-refs.ts'
-import { digestOf, type RefTable } from './table.ts'
+import { digestOf, type RefTable, storedRef } from './table.ts'
 
 /** Refs sent or requested per round. The next round finds the rest. */
 const ROUND_MAX = 64
@@ -39,6 +39,7 @@ export interface Comparisons {
 
 export interface ComparisonContext {
   holders: Holders
+  hasArchive?(peer: PeerId): boolean
 }
 
 export function createComparisons(): Comparisons {
@@ -52,7 +53,7 @@ export function startComparison(
   context: ComparisonContext,
   peer: PeerId
 ): ComparisonMessage | undefined {
-  const shared = sharedWith(state.shared, table, context.holders, peer)
+  const shared = sharedWith(state.shared, table, context.holders, peer, context.hasArchive?.(peer))
   if (shared.size === 0) return undefined
   return { type: 'ref-compare', digest: totalDigest(shared, formOf(shared)) }
 }
@@ -66,7 +67,7 @@ export function onComparisonMessage(
   message: ComparisonMessage
 ): RefMessage[] {
   if (message.type === 'ref-want') return message.ids.slice(0, ROUND_MAX).flatMap((id) => pushOf(table, id))
-  const shared = sharedWith(state.shared, table, context.holders, from)
+  const shared = sharedWith(state.shared, table, context.holders, from, context.hasArchive?.(from))
   switch (message.type) {
     case 'ref-compare': {
       const form = formOf(shared)
@@ -132,7 +133,7 @@ function exchange(
 ): RefMessage[] {
   const theirs = new Map(items.map(({ id, digest }) => [id, digest]))
   const isDue = (id: string): boolean => {
-    const local = table.stored.get(id)
+    const local = storedRef(table, id)
     if (local === undefined) return true
     const digest = digestOf(table, local)
     const key = `${from} ${id} ${digest}`
@@ -154,6 +155,6 @@ function exchange(
 const isPowerOfTwo = (n: number): boolean => (n & (n - 1)) === 0
 
 function pushOf(table: RefTable, id: string): RefMessage[] {
-  const local = table.stored.get(id)
+  const local = storedRef(table, id)
   return local === undefined ? [] : [{ type: 'ref-push', token: undefined, entry: writeEntry(local.entry) }]
 }

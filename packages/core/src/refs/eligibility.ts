@@ -47,14 +47,15 @@ export function rollbackCheckIn(
 
 /** Whether this node may lack commits of the name that it has voted for. */
 export function hasLostState({ voter, table }: Refs, id: string): boolean {
+  if (table.archive?.isAvailable() === false) return true
   if (voter.isBehind) return voter.catchUp?.recovered.has(id) !== true
   return table.stored.get(id)?.ballot.floor === LOST_FLOOR
 }
 
 /** Whether this node's entry of a name counts, or the fact that it has none. */
 export function eligibilityFor(refs: Refs, context: RefContext, id: string): Eligibility {
+  const best = knownRef(refs.table, id)?.entry.best // this read may find damage
   if (hasLostState(refs, id)) return 'abstains'
-  const best = knownRef(refs.table, id)?.entry.best
   return rollbackCheckIn(
     refs,
     context,
@@ -65,6 +66,7 @@ export function eligibilityFor(refs: Refs, context: RefContext, id: string): Eli
 /** Whether this node's list of names counts. */
 export function eligibilityToList(refs: Refs, context: RefContext): Eligibility {
   const { isBehind, catchUp } = refs.voter
+  if (refs.table.archive?.isAvailable() === false) return 'abstains'
   if (isBehind || [...(catchUp?.blocked ?? [])].some((id) => hasLostState(refs, id))) return 'abstains'
   return rollbackCheckIn(refs, context, registrarsOf(refs, context))
 }

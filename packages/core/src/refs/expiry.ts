@@ -9,7 +9,7 @@ import type { RefMessage } from './messages.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { majorityOf, type RefRecord } from './rules/record.ts'
 import { hasOutlived } from './siblings.ts'
-import { onlineSlotLearners, type RefTable } from './table.ts'
+import { onlineSlotLearners, type RefTable, storedRef } from './table.ts'
 
 /** Added to a lifetime that is measured from the clocks of other nodes, ms. It covers any wrong time zone. */
 export const SKEW_MARGIN_MS = 26 * 3_600_000
@@ -38,13 +38,20 @@ export function isOver(state: RefGc, table: RefTable, known: KnownRef, nowMs: nu
   return !predatesCorrection(vote.timeMs, wallMs) && wallMs - vote.timeMs >= record.lifetimeMs
 }
 
+/** The wall time from which `isOver` holds, if the clock is not set meanwhile. */
+export function lifetimeEndMs({ record, receipts }: KnownRef, self: PeerId): number {
+  const latestMs = Math.max(...receipts.values().map(({ timeMs }) => timeMs))
+  const endMs = (receipts.get(self)?.timeMs ?? latestMs + SKEW_MARGIN_MS) + record.lifetimeMs
+  return Math.min(endMs, Number.MAX_SAFE_INTEGER)
+}
+
 /** Whether the lifetime has passed by the monotonic clock, which cannot be set. */
 function hasRunOut({ seen }: RefGc, record: RefRecord, nowMs: number): boolean {
   const progress = seen.get(record.id)
   return progress?.hash === record.hash && nowMs - progress.sinceMs >= record.lifetimeMs
 }
 
-function wallTimeOf({ clock }: RefGc, nowMs: number): number | undefined {
+export function wallTimeOf({ clock }: RefGc, nowMs: number): number | undefined {
   return clock && clock.atMs + (nowMs - clock.nowMs)
 }
 
@@ -103,7 +110,7 @@ export function onRefGcMessage(
 ): RefGcAction[] {
   if (message.type === 'ref-expiry-vote') return recordExpiryVote(state, table, message.token, from)
   const { token, id, hash } = message
-  const best = table.stored.get(id)?.entry.best
+  const best = storedRef(table, id)?.entry.best
   if (best?.record.hash !== hash) return []
   progressOf(state, id, best.record, nowMs)
   if (!isOver(state, table, best, nowMs)) return []

@@ -6,13 +6,14 @@
 import type { PeerId } from '../base/block.ts'
 import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { canVote } from './eligibility.ts'
+import type { LocalRef } from './local-ref.ts'
 import { BELOW_FLOOR, hasFlag, type RefMessage } from './messages.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
 import { isBelowFloor } from './rules/catch-up.ts'
 import { hasMajorities } from './rules/directory.ts'
 import type { RefRecord } from './rules/record.ts'
 import type { RefAction, RefContext, Refs } from './state.ts'
-import type { LocalRef } from './table.ts'
+import { storedRef } from './table.ts'
 import type { CatchUp } from './voter-state.ts'
 
 /** Records that this node writes per check. */
@@ -35,7 +36,7 @@ export function floorRenewals(refs: Refs, { holders, nowMs }: RefContext, catchU
   const renewals: RefAction[] = []
   const requests: RefAction[] = []
   for (const id of [...blocked]) {
-    const { entry, ballot } = table.stored.get(id) as LocalRef
+    const { entry, ballot } = storedRef(table, id) as LocalRef
     const record = entry.best?.record
     if (record === undefined || ballot.floor === LOST_FLOOR) continue
     if (!isRenewable(refs, holders, record, table.self)) continue
@@ -62,7 +63,7 @@ export function onRenewalRequest(
   { id, token }: RefMessage & { type: 'ref-query' }
 ): RefAction[] {
   const { table, friends } = refs
-  const entry = table.stored.get(id)?.entry
+  const entry = storedRef(table, id)?.entry
   const record = entry?.best?.record
   if (friends === undefined || entry === undefined || record?.owner !== table.self) return []
   const isBlocked = isBelowFloor({ entry, ballot: { vote: undefined, floor: token - BELOW_FLOOR } })

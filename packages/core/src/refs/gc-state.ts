@@ -7,6 +7,11 @@ import { createRefWorklist, type RefWorklist } from './worklist.ts'
 
 /** Interval between scans for claims to end, ms. */
 export const SCAN_MS = 2_000
+/**
+ * The node that removes a name ends its claims at once. After this delay, ms, the responsible node ends what
+ * is left. Half of the grace period for removed data.
+ */
+export const REMOVED_MS = 300_000
 
 export type RefGcAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
@@ -33,6 +38,8 @@ export interface Progress {
   /** Since when the name has waited for a collection or a poll. A later record inherits it. */
   queuedMs: number | undefined
   retryAtMs: number
+  /** Whether a removal has already waited in the archive. */
+  isDue?: boolean
 }
 
 interface ExpiryPoll {

@@ -7,7 +7,16 @@
  */
 import { isOver, isPolled, startExpiryPoll } from './expiry.ts'
 import { claimForks } from './fork-claims.ts'
-import { type Context, type Progress, progressOf, type RefGc, type RefGcAction, SCAN_MS } from './gc-state.ts'
+import {
+  type Context,
+  type Progress,
+  progressOf,
+  REMOVED_MS,
+  type RefGc,
+  type RefGcAction,
+  SCAN_MS
+} from './gc-state.ts'
+import type { KnownRef } from './rules/entry.ts'
 import type { RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
 import { onlineSlotLearners, type RefTable } from './table.ts'
@@ -17,11 +26,6 @@ import { refsToVisit } from './worklist.ts'
 const CONCURRENT_MAX = 2
 /** Retry delay after a failure caused by offline nodes, ms. A guess. */
 const RETRY_MS = 60_000
-/**
- * The node that removes a name ends its claims at once. After this delay, ms, the responsible node ends what
- * is left. Half of the grace period for removed data.
- */
-const REMOVED_MS = 300_000
 /** Concurrent expiry polls. */
 const POLLS_MAX = 16
 
@@ -51,7 +55,8 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
       if (forks.length === 0) state.worklist.ids.delete(id)
       continue
     }
-    if (record.root === undefined && nowMs < progress.sinceMs + REMOVED_MS) continue
+    if (record.root === undefined && progress.isDue !== true && nowMs < progress.sinceMs + REMOVED_MS)
+      continue
     if (progress.busy || nowMs < progress.retryAtMs) continue
     const needsPoll =
       expires && progress.done === 'kept' && isOver(state, table, best, nowMs) && !isPolled(state, id)
@@ -60,6 +65,30 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
     due.push({ record, progress, queuedMs: progress.queuedMs })
   }
   return due.length === 0 ? actions : [...actions, ...startDue(state, table, context, due)]
+}
+
+/** Skips the waits for a record whose due time has come. */
+export function collectAtOnce(state: RefGc, record: RefRecord, nowMs: number): void {
+  if (record.root === undefined) progressOf(state, record.id, record, nowMs).isDue = true
+  state.pollAtMs = nowMs
+}
+
+/** Whether this node has yet to end claims of a record. `failed`: it will try again later. */
+export function collectionOf(
+  state: RefGc,
+  table: RefTable,
+  context: Context,
+  best: KnownRef
+): 'none' | 'running' | 'failed' {
+  const { record } = best
+  const seen = state.seen.get(record.id)
+  const progress = seen?.hash === record.hash ? seen : undefined
+  const hasExpired = record.root !== undefined && isOver(state, table, best, context.nowMs)
+  const isPending = hasExpired
+    ? progress?.done !== 'expired'
+    : record.root === undefined && mayNeedRelease(state, record)
+  if (!isPending || !isRefCollector(state, table, context, record)) return 'none'
+  return context.nowMs < (progress?.retryAtMs ?? 0) ? 'failed' : 'running'
 }
 
 function mayNeedRelease({ seen }: RefGc, record: RefRecord): boolean {
@@ -116,6 +145,8 @@ export function onRefCollected(
   const progress = state.seen.get(id)
   if (progress === undefined) return
   progress.busy = false
+  // Others that were woken with it wait for their turn.
+  if (progress.isDue === true) state.pollAtMs = nowMs
   if (progress.hash !== hash) return
   if (failed) progress.retryAtMs = nowMs + RETRY_MS
   else progress.done = expired ? 'expired' : 'kept'

@@ -1,4 +1,4 @@
-/** Index of the stored refs by their listing keys. It follows the table's changes when it is read. */
+/** Index of the refs in memory by their listing keys. It follows the table's changes when it is read. */
 import type { PeerId } from '../base/block.ts'
 import { listingKeysOf } from './rules/listing-keys.ts'
 import type { RefRecord } from './rules/record.ts'
@@ -57,7 +57,7 @@ function update(index: KeyIndex, table: RefTable): void {
     const [oldKeys, newKeys] = [before ? listingKeysOf(before) : [], now ? listingKeysOf(now) : []]
     for (const key of oldKeys) if (!newKeys.includes(key)) remove(index, key, id)
     for (const key of newKeys) if (!oldKeys.includes(key)) add(index, key, id)
-    if (now?.root === undefined) records.delete(id)
+    if (now === undefined) records.delete(id)
     else records.set(id, now)
   }
   index.version = table.version

@@ -1,7 +1,6 @@
 /**
- * Index of the stored refs by owner, with the removed names apart. A removal stays in the table for good, so
- * that no returning node brings the name back. The index follows the table's changes, and so a listing of the
- * current names reads no removal.
+ * Index of the refs in memory by owner, with the removed names apart. It follows the table's changes, and so
+ * a listing of the current names reads no removal.
  */
 import type { PeerId } from '../base/block.ts'
 import { isListed } from './rules/directory.ts'

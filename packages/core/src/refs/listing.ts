@@ -17,8 +17,16 @@ import { toHex } from '../base/bytes.ts'
 import { DATA_LIMITS } from '../base/limits.ts'
 import { evictOldest } from '../base/lru.ts'
 import { type Holders, onlineMembers } from '../placement/holders.ts'
+import {
+  type ArchivePage,
+  type ArchiveQuery,
+  EMPTY_PAGE,
+  type ScanAction,
+  type ScanResult
+} from './archive.ts'
 import { idsWithKeys, type KeyIndex } from './key-index.ts'
 import { idsOf, type ListingIndex, pendingOf } from './listing-index.ts'
+import { archivedKeys, idsAfter, mergedIds } from './listing-pages.ts'
 import {
   CURRENT_ONLY,
   hasFlag,
@@ -26,19 +34,22 @@ import {
   REF_PAGE,
   REMOVALS_OMITTED,
   type RefMessage,
-  shortHashOf
+  shortHashOf,
+  WITHOUT_PINS
 } from './messages.ts'
 import { type KnownRef, knownAcknowledged, type RefEntryBytes, readEntry } from './rules/entry.ts'
 import { claimedRefId, type RefRecord } from './rules/record.ts'
-import type { LocalRef, RefTable } from './table.ts'
+import { type RefTable, storedRef } from './table.ts'
 import type { Eligibility } from './voter-state.ts'
 
 /** Concurrent listings, and the timeout per page, ms. */
 const LISTS_MAX = 64
 const LIST_MS = 2_000
+/** Archived refs that one step decodes: about 20 ms. */
+const LOCAL_PAGE = 256
 /**
  * Time after which no further page is requested where peers are not trusted, ms. One that never stops would
- * otherwise hold up every listing. An honest node sends its 100,000 names in less.
+ * otherwise hold up every listing. An honest node sends 100,000 names in less.
  */
 const UNTRUSTED_LISTING_MS_MAX = 300_000
 /** Pages per second from a node that drops excess requests. Two such bursts may fall into one second. */
@@ -50,6 +61,9 @@ const BURST_PAGES_MAX = DATA_LIMITS.questionsPerSecond / 4
 const VERIFIED_MAX = 16_384
 
 export type ListAction =
+  | ScanAction
+  /** This node cannot read its own refs. */
+  | { type: 'refs-unlisted'; request: number; failure: string }
   | { type: 'send'; to: PeerId; message: RefMessage }
   /**
    * `responders` answered in full, and count. `pending`: names that an undecided proposal would create or
@@ -76,6 +90,19 @@ export interface RefSelection {
   readonly limit?: number | undefined
 }
 
+export interface ListRequest {
+  readonly request: number
+  /** Undefined for all. */
+  readonly owner: PeerId | undefined
+  /** The result may lack the records of removed names. */
+  readonly currentOnly?: boolean
+  /** The result may lack pins. */
+  readonly withoutPins?: boolean
+  /** No other node is asked. */
+  readonly isLocal?: boolean
+  readonly selection?: RefSelection
+}
+
 type Named = Pick<RefRecord, 'id' | 'owner' | 'name'>
 
 /** A verified record, already decoded if this node stores it. */
@@ -95,6 +122,8 @@ interface Listing {
   readonly selection: RefSelection | undefined
   /** The last id of a full page, once the first phase has ended. */
   lastId: string | undefined
+  /** The id at which this node's own refs have filled the page. */
+  localEnd: string | undefined
   readonly records: Map<string, ListedRef & Omit<Listed, 'id' | 'owner'>>
   /** The local records that a request names, by id. */
   readonly known: Map<string, string>
@@ -134,23 +163,20 @@ export interface ListContext {
   eligibility(): Eligibility
   /** Whether peers limit the rate of requests for pages. */
   limitsPages?: boolean
-  /** A peer of `OLDEST_RELEASE` cannot, and is asked for all its refs in the range of a selection. */
-  listsByKey?(peer: PeerId): boolean
+  /** A peer of `OLDEST_RELEASE` has none, and is asked for all its refs in the range of a selection. */
+  hasArchive?(peer: PeerId): boolean
+  /** Undefined if this node has no archive. */
+  scan?(query: ArchiveQuery, resume: (result: ScanResult, context: ListContext) => ListAction[]): ListAction[]
 }
 
-/** Asks every online node for the refs of one owner, or of all owners. */
+/** Reads this node's refs, of one owner or of all, and then asks every online node for its own. */
 export function startListing(
   state: Listings,
   table: RefTable,
   context: ListContext,
-  {
-    request,
-    owner,
-    currentOnly = false,
-    selection
-  }: { request: number; owner: PeerId | undefined; currentOnly?: boolean; selection?: RefSelection }
+  wanted: ListRequest
 ): ListAction[] {
-  const others = onlineMembers(context.holders).filter((peer) => peer !== table.self)
+  const { request, owner, currentOnly = false, selection } = wanted
   const listing: Listing = {
     request,
     startedMs: context.nowMs,
@@ -158,38 +184,75 @@ export function startListing(
     currentOnly,
     selection,
     lastId: undefined,
+    localEnd: undefined,
     records: new Map(),
     known: new Map(),
     waiting: new Map(),
     bursts: new Map(),
     self: table.self,
     responders: [table.self],
-    silent: state.listings.size < LISTS_MAX ? [] : others,
+    silent: [],
     abstained: new Set(context.eligibility() === 'abstains' ? [table.self] : []),
     pending: new Map(),
     seen: new Map(),
     omitting: new Map(),
     toCheck: undefined
   }
-  const ids =
-    selection === undefined
-      ? idsOf(state.index, table, owner, currentOnly ? 'current' : 'all')
-      : idsWithKeys(state.keyIndex, table, { ...selection, owner })
-  for (const id of ids) {
-    if (listing.records.size === selection?.limit) break
-    const { entry } = table.stored.get(id) as LocalRef
-    const rival = pendingOf(entry)
-    if (rival !== undefined) addPending(listing, rival.record)
-    addLocal(listing, context, entry.best)
+  const readAfter = (after: string | undefined, now: ListContext): ListAction[] => {
+    const resume = (result: ScanResult, later: ListContext): ListAction[] => {
+      if ('failure' in result) return [{ type: 'refs-unlisted', request, failure: result.failure }]
+      addLocalPage(state, table, later, listing, { after, archived: result })
+      const isComplete = listing.localEnd !== undefined || result.next === undefined
+      return isComplete ? askOthers(state, later, listing, wanted) : readAfter(result.next, later)
+    }
+    const limit = Math.min(selection?.limit ?? LOCAL_PAGE, LOCAL_PAGE)
+    const query = { keys: selection?.keys ?? archivedKeys(wanted), owner, after, limit }
+    return now.scan?.(query, resume) ?? resume(EMPTY_PAGE, now)
   }
+  return readAfter(selection?.after, context)
+}
+
+/** Adds the refs of a page of the archive, and those in memory that lie in the same range. */
+function addLocalPage(
+  state: Listings,
+  table: RefTable,
+  context: ListContext,
+  listing: Listing,
+  { after, archived }: { after: string | undefined; archived: ArchivePage }
+): void {
+  const { owner, currentOnly, selection } = listing
+  const inMemory =
+    selection === undefined
+      ? idsAfter(idsOf(state.index, table, owner, currentOnly ? 'current' : 'all'), after)
+      : idsWithKeys(state.keyIndex, table, { keys: selection.keys, owner, after })
+  const archivedIds = archived.refs.map(({ id }) => id)
+  for (const id of mergedIds(inMemory, archivedIds, archived.next)) {
+    const entry = storedRef(table, id)?.entry
+    const rival = entry && pendingOf(entry)
+    if (rival !== undefined) addPending(listing, rival.record)
+    addLocal(listing, context, entry?.best)
+    if (listing.records.size !== selection?.limit) continue
+    listing.localEnd = id
+    return
+  }
+}
+
+function askOthers(
+  state: Listings,
+  context: ListContext,
+  listing: Listing,
+  wanted: ListRequest
+): ListAction[] {
+  const { self, currentOnly, selection, records } = listing
+  const others = wanted.isLocal === true ? [] : onlineMembers(context.holders).filter((peer) => peer !== self)
+  if (state.listings.size >= LISTS_MAX) listing.silent.push(...others)
   if (listing.silent.length === others.length) {
     cutToPage(listing)
     return [listingResult(listing, context)]
   }
-  if (currentOnly && listing.records.size > 0 && listing.records.size <= REF_PAGE) {
-    for (const [id, { record }] of listing.records) listing.known.set(id, shortHashOf(record as RefRecord))
-  }
-  const token = state.nextToken++
+  if (currentOnly && records.size <= REF_PAGE)
+    for (const [id, { record }] of records) listing.known.set(id, shortHashOf(record as RefRecord))
+  const token = state.nextToken++ + (wanted.withoutPins === true ? WITHOUT_PINS : 0)
   state.listings.set(token, listing)
   return others.map((to) => requestPage(listing, context, to, { token, after: selection?.after }))
 }
@@ -248,8 +311,8 @@ function listingResult(listing: Listing, context: ListContext): ListAction {
 }
 
 function requestPage(
-  { owner, currentOnly, selection, known, waiting, toCheck }: Listing,
-  { nowMs, slackMs = 0, listsByKey }: ListContext,
+  { owner, currentOnly, selection, known, waiting, toCheck, localEnd: through }: Listing,
+  { nowMs, slackMs = 0, hasArchive }: ListContext,
   to: PeerId,
   { token, after }: { token: number; after: string | undefined }
 ): ListAction {
@@ -258,9 +321,9 @@ function requestPage(
   if (ids !== undefined) return { type: 'send', to, message: { type: 'ref-list-removals', token, ids } }
   const request = { token: currentOnly ? token + CURRENT_ONLY : token, owner, after }
   const items = [...known].flatMap(([id, digest]) => (id > (after ?? '') ? { id, digest } : []))
-  if (selection !== undefined && listsByKey?.(to) === true) {
+  if (selection !== undefined && hasArchive?.(to) === true) {
     const keys = [...selection.keys]
-    return { type: 'send', to, message: { type: 'ref-list-keys', ...request, known: items, keys } }
+    return { type: 'send', to, message: { type: 'ref-list-keys', ...request, known: items, keys, through } }
   }
   if (known.size === 0) return { type: 'send', to, message: { type: 'ref-list', ...request } }
   return { type: 'send', to, message: { type: 'ref-list-others', ...request, known: items } }
@@ -369,7 +432,7 @@ function addReported(
   const hash = toHex(sha256(known.record))
   if (listing.seen.has(hash)) return listing.seen.get(hash)
   // This node may have a removal, or a record without the keys, that outranks the record or is the record.
-  const local = table.stored.get(claimedRefId(known.record, sha256))?.entry.best
+  const local = storedRef(table, claimedRefId(known.record, sha256))?.entry.best
   if (local?.record.root === undefined || listing.selection !== undefined) addLocal(listing, context, local)
   if (listing.seen.has(hash)) return listing.seen.get(hash)
   const listed = state.verified.get(hash) ?? verifyListed(state, table, listing, { records: [known] })

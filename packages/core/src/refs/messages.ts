@@ -94,7 +94,9 @@ export const REF_MESSAGES = {
   'ref-list-keys': tagged(122, {
     ...LIST_REQUEST,
     known: items,
-    keys: list(text(LISTING_KEY_BYTES_MAX), LISTING_KEYS_MAX)
+    keys: list(text(LISTING_KEY_BYTES_MAX), LISTING_KEYS_MAX),
+    /** The last id that is wanted. */
+    through: optional(id)
   }),
   /** Expiry poll. The receiver stays silent if the record has not expired, or if it knows a later one. */
   'ref-expiry-poll': tagged(95, { token: varint, id, hash: id }),
@@ -103,7 +105,7 @@ export const REF_MESSAGES = {
 }
 
 export type RefMessage = Tagged<typeof REF_MESSAGES>
-export type ListRequest = RefMessage & {
+export type PageRequest = RefMessage & {
   type: 'ref-list' | 'ref-list-others' | 'ref-list-keys' | 'ref-list-removals'
 }
 
@@ -119,6 +121,8 @@ export const isAbstention = (token: number): boolean => hasFlag(token, ABSTAINED
  * of `OLDEST_RELEASE` answers it like any query, and that answer is ignored.
  */
 export const BELOW_FLOOR = 2 ** 41
+/** Added to the token of a `ref-list` that needs no pins. The answer may still have some. */
+export const WITHOUT_PINS = 2 ** 40
 /** Added to the token of a `ref-list` that needs no removed names. */
 export const CURRENT_ONLY = 2 ** 42
 /** Added to the token of a `ref-listed` whose sender has left out its removals. */

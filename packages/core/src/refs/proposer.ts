@@ -32,7 +32,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { canStoreRef, ensureRef, knownRef, onlineLearners, ownerNodes, TABLE_FULL_TEXT } from './table.ts'
+import { ensureRef, knownRef, onlineLearners, ownerNodes, refusalOf, storeRef } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
 export function propose(
@@ -49,9 +49,9 @@ export function propose(
     return [{ type: 'ref-updated', request, outcome }]
   }
   // The node checks this before it claims any block, but concurrent updates may have reached the limit since.
-  if (!canStoreRef(refs.table, record.id))
-    return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason: TABLE_FULL_TEXT } }]
-  const local = ensureRef(refs.table, record.id, true)
+  const reason = refusalOf(refs.table, record)?.message
+  if (reason !== undefined) return [{ type: 'ref-updated', request, outcome: { type: 'failed', reason } }]
+  const local = storeRef(refs.table, record.id)
   const merged = mergeRecords(refs, context, local, [{ record, receipts: new Map() }])
   const known = recordsOf(local.entry).find((one) => one.record.hash === record.hash)
   const chain = chainOf(local.entry, record)

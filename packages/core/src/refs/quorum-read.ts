@@ -17,6 +17,7 @@ import {
 import { isDirectoryUnknown } from './directory.ts'
 import { buildDraft, draftAfterRead } from './drafting.ts'
 import { eligibilityFor } from './eligibility.ts'
+import { mayBeBehind } from './local-ref.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { currentVoters, isStillKnown, needsLookupAt, queryAction, queryMore, widen } from './read-queries.ts'
 import { announce } from './rollback-check.ts'
@@ -34,7 +35,7 @@ import {
   type RefEvent,
   type Refs
 } from './state.ts'
-import { knownRef, learnersOf, mayBeBehind } from './table.ts'
+import { knownRef, learnersOf, storedRef } from './table.ts'
 
 /** Timeout of a read, ms. After it a majority is enough. */
 const READ_TIMEOUT_MS = 1_000
@@ -63,7 +64,7 @@ export function startRead(
   event: RefEvent & { type: 'ref-read' }
 ): RefAction[] {
   const { request, id, owner, latest } = event
-  const known = refs.table.stored.get(id)
+  const known = storedRef(refs.table, id)
   if (!latest && known?.entry.best !== undefined && !mayBeBehind(known) && isLearner(refs, context, id)) {
     return [{ type: 'ref-read-finished', request, entry: known.entry, quorum: false, begun: [] }]
   }
@@ -74,7 +75,11 @@ export function startRead(
 }
 
 /** Whether this node has every ref that it owns. An owner stores its refs regardless of placement. */
-function hasAllOwnRefs({ startedMs, voter }: Refs, { nowMs, isIsolated, isStarting }: RefContext): boolean {
+function hasAllOwnRefs(
+  { startedMs, voter, table }: Refs,
+  { nowMs, isIsolated, isStarting }: RefContext
+): boolean {
+  if (table.archive?.isAvailable() === false) return false
   return !isIsolated && !isStarting && !voter.isBehind && nowMs >= startedMs + OWN_KNOWN_MS
 }
 
@@ -121,7 +126,7 @@ function startQuorumRead(
     responders: new Set(),
     abstained: new Set(),
     own: 'checking',
-    isLearner: isLearner(refs, context, options.id) || refs.table.stored.has(options.id)
+    isLearner: isLearner(refs, context, options.id) || storedRef(refs.table, options.id) !== undefined
   }
   if (refs.reads.size >= READS_MAX) return readResult(refs, context, pending, false)
   refs.reads.set(options.request, pending)

@@ -7,10 +7,10 @@ import { hasQuorumOnline, openProposal } from './open-proposals.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { facetsOf, recordType } from './rules/meaning.ts'
-import type { RefRecord } from './rules/record.ts'
+import type { RefOutline, RefRecord } from './rules/record.ts'
 import type { RefAction, RefContext, Refs } from './state.ts'
 import { isStrandedPin } from './stranded-pins.ts'
-import { knownRef, mayHaveMoreVoters, onlineSlotLearners } from './table.ts'
+import { mayHaveMoreVoters, onlineSlotLearners } from './table.ts'
 import { canFinishPin, unfinishedPin } from './unfinished-pins.ts'
 import { refsToVisit } from './worklist.ts'
 
@@ -22,18 +22,34 @@ const RENEW_RETRY_MAX_MS = 60_000
 /** The time that a proposer has before another node finishes or withdraws its proposal, ms. */
 const DECIDE_AFTER_MS = 10_000
 
+/** Changes whenever an idle ref may need other voters. */
+export function reconfigurationView(refs: Refs, holders: Holders): string {
+  const { roster } = refs
+  const friends = friendsView(refs, holders)
+  return `${holders.version} ${roster?.version} ${roster?.nodes.size} ${friends && serversOf(friends)}`
+}
+
+/** Whether this node has to write a record of this ref. */
+export function needsRenewal(refs: Refs, context: RefContext, entry: RefEntry): boolean {
+  return dueWork(refs, context, entry) !== undefined
+}
+
+/** Whether this node has to give an idle ref other voters. */
+export function needsOtherVoters(refs: Refs, context: RefContext, record: RefOutline): boolean {
+  return isReconfigurationDue(refs, context.holders, record) && mayReconfigure(refs, context.holders, record)
+}
+
 /** Reconfigurations that are due, among the refs that this node is responsible for. */
 export function dueReconfigurations(refs: Refs, context: RefContext): RefAction[] {
   const { holders, nowMs } = context
-  const { table, updates, roster, toReconfigure } = refs
-  const friends = friendsView(refs, holders)
-  const view = `${holders.version} ${roster?.version} ${roster?.nodes.size} ${friends && serversOf(friends)}`
+  const { table, updates, toReconfigure } = refs
+  const view = reconfigurationView(refs, holders)
   const busy = new Set([...updates.values()].map(({ record }) => record.id))
   const actions: RefAction[] = []
   for (const { entry } of refsToVisit(toReconfigure, table, view)) {
     const { id } = entry
     if (busy.has(id)) continue
-    const work = dueWork(refs, context, entry, friends !== undefined)
+    const work = dueWork(refs, context, entry)
     if (work === undefined) {
       refs.renewals.delete(id)
       toReconfigure.ids.delete(id)
@@ -66,31 +82,30 @@ interface Work {
   readonly isSentAgain?: boolean
 }
 
-function dueWork(
-  refs: Refs,
-  context: RefContext,
-  entry: RefEntry,
-  isAmongFriends: boolean
-): Work | undefined {
-  const { holders } = context
+function dueWork(refs: Refs, context: RefContext, entry: RefEntry): Work | undefined {
+  const { holders, nowMs } = context
   const pin = unfinishedPin(entry)
   if (pin !== undefined) {
     const isDue = canFinishPin(pin, { roster: refs.roster, holders }) && isResponsibleFor(refs, holders, pin)
     return isDue ? { record: pin, isOpen: true } : undefined
   }
-  const open = openProposal(refs, holders, entry, isAmongFriends)
+  const open = openProposal(refs, holders, entry, refs.friends !== undefined)
   if (open !== undefined) {
     const { record } = open
     const isSentAgain = open.type === 'finish'
     const isDue = hasQuorumOnline(record, holders) && (isSentAgain || isResponsibleFor(refs, holders, record))
     return isDue ? { record, isOpen: true, isSentAgain } : undefined
   }
-  const record = entry.best?.record ?? abandonedCreation(refs, entry)
-  const isDue = record && isReconfigurationDue(refs, context, record) && mayReconfigure(refs, holders, record)
-  return isDue ? { record, isOpen: false } : undefined
+  const { best } = entry
+  const record = best?.record ?? abandonedCreation(refs, entry)
+  if (record === undefined || !needsOtherVoters(refs, context, record)) return undefined
+  // An expired pin must not come back, unless it could otherwise never be released.
+  const isExpiredPin =
+    best !== undefined && recordType(record) === 'pin' && isUnlisted(refs.gc, refs.table, best, nowMs)
+  return isExpiredPin && !isStrandedPin(refs.roster, record) ? undefined : { record, isOpen: false }
 }
 
-function mayReconfigure(refs: Refs, holders: Holders, record: RefRecord): boolean {
+function mayReconfigure(refs: Refs, holders: Holders, record: RefOutline): boolean {
   const friends = friendsView(refs, holders)
   return friends === undefined ? isResponsibleFor(refs, holders, record) : maintainsVoters(friends, record)
 }
@@ -105,14 +120,14 @@ function abandonedCreation(
     : undefined
 }
 
-function isResponsibleFor({ table, gc }: Refs, holders: Holders, { id, owner }: RefRecord): boolean {
+function isResponsibleFor({ table, gc }: Refs, holders: Holders, { id, owner }: RefOutline): boolean {
   return (
     owner === table.self || (owner === gc.shared && onlineSlotLearners(table, holders, id)[0] === table.self)
   )
 }
 
-function isReconfigurationDue(refs: Refs, { holders, nowMs }: RefContext, record: RefRecord): boolean {
-  const { table, gc, roster, directory } = refs
+function isReconfigurationDue(refs: Refs, holders: Holders, record: RefOutline): boolean {
+  const { table, roster, directory } = refs
   const { id, owner, root, lifetimeMs } = record
   if (id === directory?.id) return false
   if (isStrandedPin(roster, record)) return true
@@ -123,9 +138,6 @@ function isReconfigurationDue(refs: Refs, { holders, nowMs }: RefContext, record
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
   if (isPin && owner !== table.self && lifetimeMs > 0) return false
-  // An expired pin must not come back.
-  const best = knownRef(table, id)?.entry.best
-  if (isPin && best !== undefined && isUnlisted(gc, table, best, nowMs)) return false
   if (facetsOf(record.metadata).soleVoter !== undefined) return false
   if (friends !== undefined) return needsFriendsConfiguration(friends, record)
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.

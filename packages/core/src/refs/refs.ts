@@ -17,19 +17,25 @@ import {
   createAntiEntropy,
   onAntiEntropyMessage
 } from './anti-entropy.ts'
+import type { RefArchive } from './archive.ts'
+import { mergeArchived } from './archive-merge.ts'
+import { onScanned, scanArchive } from './archive-scans.ts'
+import { createArchiveState } from './archive-state.ts'
+import { archiveView, removedNamesTick, wakeRefs } from './archive-waking.ts'
 import { catchUpDeadline, catchUpTick, createCatchUp, isCatchUpToken, onCopied } from './catch-up.ts'
 import { isConfirmationToken, onConfirmationAck, onConfirmationEntry } from './confirmation.ts'
 import { directoryDeadline, nameDirectoryTick, onFindDirectory, onNoDirectory } from './directory.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import { createNameDirectory, type NameDirectory } from './directory-state.ts'
 import { eligibilityToList } from './eligibility.ts'
+import { evictionTick } from './eviction.ts'
 import { isUnlisted, onRefGcMessage, setClock } from './expiry.ts'
 import { isRenewalRequest, onRenewalRequest } from './floor-renewals.ts'
 import { onForksClaimed } from './fork-claims.ts'
 import { friendsView, isOwnKey, recordDowntime } from './friends.ts'
 import { onRefCollected, refGcDeadline, refGcTick } from './gc.ts'
 import { createRefGc } from './gc-state.ts'
-import { startListing } from './listing.ts'
+import { type ListAction, type ListContext, startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceUpdate, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
 import { onEntryReply, onUnchanged, quorumReadTick, REJOIN_MS, startDraft, startRead } from './quorum-read.ts'
@@ -55,6 +61,7 @@ import {
   mergePeerEntry,
   mergePushedEntry,
   persistDue,
+  persistSoon,
   type RefAction,
   type RefContext,
   type RefEvent,
@@ -62,10 +69,18 @@ import {
   sendTo
 } from './state.ts'
 import { isStrandedExpiringPin, isStrandedPin } from './stranded-pins.ts'
-import { addSiblings, createRefTable, knownRef, loadRef, type RefTable } from './table.ts'
+import {
+  activateRef,
+  addSiblings,
+  createRefTable,
+  knownRef,
+  loadRef,
+  type RefTable,
+  storedRef
+} from './table.ts'
 import { finishingUpdate, unfinishedPin } from './unfinished-pins.ts'
 import { onPropose, onVoteFailed, onVotePersisted } from './voter.ts'
-import { createVoterState, witnessOf } from './voter-state.ts'
+import { createVoterState, fallBehind, witnessOf } from './voter-state.ts'
 import { createRefWorklist } from './worklist.ts'
 
 /** Interval between scans for refs that need reconfiguration, ms. */
@@ -83,6 +98,8 @@ export interface RefOptions {
   start: string
   /** The stored state of each ref, without damaged files. */
   states: readonly Uint8Array[]
+  /** With the refs that are loaded at once. They include all that are due at a start. */
+  archive?: { port: RefArchive; loaded: readonly string[] } | undefined
   /** The caller has checked `states` for damage, so their signatures are not verified again. */
   areStatesVerified?: boolean
   /** Ids of refs whose files were damaged. Any has the same effect as `restored`. */
@@ -100,15 +117,21 @@ export interface RefOptions {
 
 export function createRefs(
   options: RefOptions,
-  table: Pick<RefTable, 'self' | 'crypto' | 'replicas'>,
+  { cacheMax = 0, ...table }: Pick<RefTable, 'self' | 'crypto' | 'replicas'> & { cacheMax?: number },
   nowMs: number
 ): Refs {
   const directory = directoryOf(options, table, nowMs)
   const refs: Refs = {
-    table: createRefTable({ ...table, network: options.network, directoryId: directory?.id }),
+    table: createRefTable({
+      ...table,
+      network: options.network,
+      directoryId: directory?.id,
+      archive: options.archive?.port
+    }),
     directory,
     antiEntropy: createAntiEntropy(nowMs),
     gc: createRefGc(options.shared, nowMs),
+    archiving: createArchiveState(cacheMax),
     roster: options.hasRoster === true ? createNodeRoster() : undefined,
     voter: createVoterState(options, options.restored !== undefined || Boolean(options.lost?.length), nowMs),
     deferred: [],
@@ -126,7 +149,14 @@ export function createRefs(
     renewals: new Map(),
     toReconfigure: createRefWorklist()
   }
-  for (const state of options.states) loadRef(refs.table, state, options.areStatesVerified)
+  for (const state of options.states) {
+    const merged = loadRef(refs.table, state, options.areStatesVerified)
+    if (merged !== undefined) persistSoon(refs, { nowMs }, merged)
+  }
+  for (const id of options.archive?.loaded ?? []) {
+    const local = storedRef(refs.table, id)
+    if (local !== undefined) activateRef(refs.table, local)
+  }
   for (const { entry } of refs.table.stored.values()) {
     const voters = entry.best?.record.electorate ?? []
     if (voters.includes(table.self))
@@ -205,6 +235,19 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
     case 'ref-clock':
       setClock(refs.gc, event.atMs, context.nowMs)
       return []
+    case 'ref-archived':
+      refs.archiving.writtenThrough = event.token
+      return []
+    case 'ref-archive-scanned':
+      return onScanned(refs, context, event)
+    case 'ref-archive-damaged':
+      fallBehind(refs.voter)
+      return []
+    case 'ref-wake':
+      wakeRefs(refs, context, event.ids)
+      return []
+    case 'ref-merge':
+      return mergeArchived(refs, context, event)
   }
 }
 
@@ -215,6 +258,8 @@ export function onRefMessage(
   from: PeerId,
   message: RefMessage
 ): RefAction[] {
+  // An archived ref would be taken for an unknown one. Requests are repeated.
+  if (refs.table.archive?.isAvailable() === false) return []
   try {
     return receive(refs, withLoopback(refs, context), from, message)
   } catch (error) {
@@ -355,7 +400,11 @@ function receiveForDirectory(
 export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
   const context = withLoopback(refs, outer)
   const { nowMs } = context
-  const actions = [...catchUpTick(refs, context), ...rollbackCheckTick(refs, context)]
+  const actions = [
+    ...removedNamesTick(refs, context),
+    ...catchUpTick(refs, context),
+    ...rollbackCheckTick(refs, context)
+  ]
   for (const update of [...refs.updates.values()]) actions.push(...advanceUpdate(refs, context, update))
   for (const quorumRead of [...refs.reads.values()])
     actions.push(...quorumReadTick(refs, context, quorumRead))
@@ -364,6 +413,10 @@ export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
     const friends = friendsView(refs, context.holders)
     if (friends !== undefined && nowMs >= refs.startedMs + REJOIN_MS) recordDowntime(friends, RENEW_POLL_MS)
     actions.push(...dueReconfigurations(refs, context))
+    if (refs.table.archive?.isAvailable() === true) {
+      actions.push(...evictionTick(refs, context))
+      actions.push({ type: 'tend-archive', view: archiveView(refs, context) })
+    }
     const { standing } = context.holders
     for (const peer of refs.loads.keys()) if (!standing.has(peer)) forgetLoad(refs.loads, peer)
     const { shared } = refs.antiEntropy
@@ -375,7 +428,7 @@ export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
   return [...actions, ...antiEntropyTick(refs.antiEntropy, refs.table, antiEntropyContext(refs, context))]
 }
 
-function antiEntropyContext(refs: Refs, context: RefContext) {
+function antiEntropyContext(refs: Refs, context: LoopbackContext): ListContext & LoopbackContext {
   const { gc, table } = refs
   const { nowMs } = context
   const eligibility = () => eligibilityToList(refs, context)
@@ -383,7 +436,11 @@ function antiEntropyContext(refs: Refs, context: RefContext) {
     ...context,
     eligibility,
     limitsPages: refs.roster === undefined,
-    isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs)
+    isExpired: (known: KnownRef) => isUnlisted(gc, table, known, nowMs),
+    scan: (query, resume) =>
+      scanArchive(refs, context, query, (result, later) =>
+        resume(result, antiEntropyContext(refs, later))
+      ) as ListAction[]
   }
 }
 

@@ -34,7 +34,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { canStoreRef, directoryRecord, ensureRef, knownRef, verifyEntry } from './table.ts'
+import { directoryRecord, ensureRef, knownRef, refusalOf, verifyEntry } from './table.ts'
 
 /** Bytes of a message that are left for the directory record and its receipts. */
 const DIRECTORY_BYTES_MAX = 20 * 1024
@@ -55,7 +55,7 @@ export function registerAndPropose(
   const { directory } = refs
   const { request, record } = proposal
   // `propose` refuses a record for which this node has no space.
-  if (directory === undefined || !createsName(refs, directory, record) || !canStoreRef(refs.table, record.id))
+  if (directory === undefined || !createsName(refs, directory, record) || refusalOf(refs.table, record))
     return propose(refs, context, proposal)
   if (directory.registrations.size >= UPDATES_MAX) {
     const reason = `this node is already creating ${UPDATES_MAX} names`

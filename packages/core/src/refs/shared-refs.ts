@@ -1,12 +1,14 @@
 /**
  * The refs that this node and one peer should both store, as a Merkle tree of one level: a range for each
- * first byte of an id. It follows the table's changes, so an idle ref is neither checked nor hashed again.
+ * first byte of an id. It has no archivable refs if both nodes compare archives. It follows the table's
+ * changes, so an idle ref is neither checked nor hashed again.
  */
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
 import type { Holders } from '../placement/holders.ts'
+import type { LocalRef } from './local-ref.ts'
 import { REF_RANGES } from './messages.ts'
-import { changedSince, digestOf, isStoredBy, type LocalRef, type RefTable, storedIds } from './table.ts'
+import { changedSince, digestOf, isStoredBy, type RefTable, storedIds } from './table.ts'
 
 interface Range {
   /** Sorted. */
@@ -19,6 +21,7 @@ export interface SharedRefs {
   /** The versions of the table and of the placement that it reflects. */
   version: number
   readonly view: number
+  readonly comparesArchives: boolean
   size: number
   readonly ranges: Map<number, Range>
   digests: { list?: string; tree?: string }
@@ -35,15 +38,18 @@ export function sharedWith(
   cache: Map<PeerId, SharedRefs>,
   table: RefTable,
   holders: Holders,
-  peer: PeerId
+  peer: PeerId,
+  comparesArchives = false
 ): SharedRefs {
   let shared = cache.get(peer)
-  let changed = shared?.view === holders.version ? changedSince(table, shared.version) : undefined
+  if (shared?.view !== holders.version || shared.comparesArchives !== comparesArchives) shared = undefined
+  let changed = shared && changedSince(table, shared.version)
   if (shared === undefined || changed === undefined) {
     shared = {
       table,
       version: 0,
       view: holders.version,
+      comparesArchives,
       size: 0,
       ranges: new Map(),
       digests: {},
@@ -53,8 +59,9 @@ export function sharedWith(
     cache.set(peer, shared)
   }
   const nodes = [peer, table.self]
+  const isCompared = (id: string) => table.stored.has(id) && !(comparesArchives && table.archivable.has(id))
   for (const id of changed)
-    update(shared, id, table.stored.has(id) && nodes.every((node) => isStoredBy(table, holders, id, node)))
+    update(shared, id, isCompared(id) && nodes.every((node) => isStoredBy(table, holders, id, node)))
   shared.version = table.version
   return shared
 }

@@ -6,7 +6,7 @@ import { toHex } from '../base/bytes.ts'
 import { CURRENT_ONLY, type RefMessage } from './messages.ts'
 import { claimedRefId } from './rules/record.ts'
 import { mergePushedEntry, type RefAction, type RefContext, type Refs } from './state.ts'
-import { canStoreRef, isSiblingOf } from './table.ts'
+import { canStoreRef, isSiblingOf, storedRef } from './table.ts'
 
 /** Call before the listing takes the page. @throws CairnError BAD_MESSAGE, WRONG_NETWORK */
 export function storeSiblingRecords(
@@ -21,7 +21,7 @@ export function storeSiblingRecords(
   return records.flatMap((known) => {
     const id = claimedRefId(known.record, sha256)
     if (!canStoreRef(table, id)) return []
-    if (table.stored.get(id)?.entry.best?.record.hash === toHex(sha256(known.record))) return []
+    if (storedRef(table, id)?.entry.best?.record.hash === toHex(sha256(known.record))) return []
     return mergePushedEntry(refs, context, { records: [known] }, undefined)
   })
 }

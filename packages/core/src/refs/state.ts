@@ -8,28 +8,32 @@ import type { Holders } from '../placement/holders.ts'
 import type { Loads } from '../transfer/peer-load.ts'
 import type { RtoEstimator } from '../transfer/rto.ts'
 import type { AntiEntropy, AntiEntropyAction } from './anti-entropy.ts'
+import type { ArchiveRow, ScanResult } from './archive.ts'
+import { firstDueMs, rowOf } from './archive-rows.ts'
+import type { ArchiveState } from './archive-state.ts'
 import type { NameDirectory } from './directory-state.ts'
 import type { ForksClaimed } from './fork-claims.ts'
 import type { Friends } from './friends.ts'
 import type { RefCollected } from './gc.ts'
 import type { RefGc, RefGcAction } from './gc-state.ts'
-import type { RefSelection } from './listing.ts'
+import type { ListRequest } from './listing.ts'
+import { type LocalRef, stateBytes } from './local-ref.ts'
 import type { RefMessage } from './messages.ts'
 import type { NodeRoster } from './roster.ts'
 import { isListed } from './rules/directory.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
 import { flagForks, type KnownRef, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
+import { isUnanimous } from './rules/finality.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
 import type { Counter } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
 import {
+  activateRef,
   applyRecords,
   ensureRef,
   isStoredBy,
   knownRef,
-  type LocalRef,
   type RefTable,
-  stateBytes,
   verifyEntry
 } from './table.ts'
 import { type Eligibility, fallBehind, type VoterState } from './voter-state.ts'
@@ -48,15 +52,7 @@ export type RefEvent =
   | { type: 'ref-draft'; request: number; want: RefWant }
   /** Proposes a signed record whose blocks are stored. */
   | { type: 'ref-propose'; request: number; record: RefRecord }
-  /** Lists the refs that any node stores, of one owner or of all. */
-  /** With `currentOnly`, the result may lack the records of removed names. */
-  | {
-      type: 'ref-list'
-      request: number
-      owner: PeerId | undefined
-      currentOnly?: boolean
-      selection?: RefSelection
-    }
+  | ({ type: 'ref-list' } & ListRequest)
   /** The state of a `persist-ref` or `persist-boot` is on disk, or could not be written. */
   | { type: 'ref-persisted'; token: number; atMs: number; failed?: string }
   /** The work of a `collect-ref` is done, or failed. */
@@ -66,6 +62,23 @@ export type RefEvent =
   | { type: 'ref-siblings'; node: PeerId; siblings: readonly PeerId[] }
   /** Periodic reading of the wall clock. */
   | { type: 'ref-clock'; atMs: number }
+  /** The archive has the row of the `persist-ref` with this token, and all earlier ones. */
+  | { type: 'ref-archived'; token: number }
+  | { type: 'ref-archive-scanned'; token: number; result: ScanResult }
+  /** A state in the archive is lost. */
+  | { type: 'ref-archive-damaged' }
+  /** These archived refs are due, or their partition needs work. */
+  | { type: 'ref-wake'; ids: readonly string[] }
+  /** A peer's entries of refs whose archived states differ. `refs-merged` answers. */
+  | { type: 'ref-merge'; request: number; entries: readonly RefEntryBytes[] }
+
+export interface RefWrite {
+  readonly token: number
+  readonly id: string
+  readonly bytes: Uint8Array
+  /** Set if the state belongs in the archive, and not in a file. */
+  readonly row?: ArchiveRow | undefined
+}
 
 export type RefAction =
   | AntiEntropyAction
@@ -74,7 +87,10 @@ export type RefAction =
    * Replace the ref's stored state. With `awaited`, answer `ref-persisted` once it is durable; otherwise the
    * write may be delayed. With `barrier`, all earlier states of all refs must be durable by then, too.
    */
-  | { type: 'persist-ref'; token: number; id: string; bytes: Uint8Array; awaited: boolean; barrier?: boolean }
+  | ({ type: 'persist-ref'; awaited: boolean; barrier?: boolean } & RefWrite)
+  /** Periodic. Wake the refs that are due, and compare archives. @param view see `archiveView` */
+  | { type: 'tend-archive'; view: string }
+  | { type: 'refs-merged'; request: number; hasChanged: boolean }
   /**
    * Store the boot counter and the voter state once all earlier ref writes are durable, and answer
    * `ref-persisted`. The next start increments the counter.
@@ -151,6 +167,7 @@ export interface Refs {
   readonly directory: NameDirectory | undefined
   readonly antiEntropy: AntiEntropy
   readonly gc: RefGc
+  readonly archiving: ArchiveState<LoopbackContext, RefAction>
   readonly voter: VoterState
   readonly deferred: DeferredRequest[]
   /** Answers to counters, which are sent after the next write of the voter state. */
@@ -180,7 +197,8 @@ export interface RefContext {
   nowMs: number
   /** Whether gossip has a node as online. `holders` lacks one that has no seat in a public network. */
   isAlive?(peer: PeerId): boolean
-  listsByKey?(peer: PeerId): boolean
+  /** False for a peer of `OLDEST_RELEASE`. */
+  hasArchive?(peer: PeerId): boolean
   /** What to add to timeouts because the nodes are far apart. */
   slackMs?: number
   /** This node has no work (`../membership/idle.ts`). */
@@ -201,28 +219,58 @@ export function sendTo(refs: Refs, context: LoopbackContext, to: PeerId, message
   return to === refs.table.self ? context.receive(to, message) : [{ type: 'send', to, message }]
 }
 
-export function persist(refs: Refs, local: LocalRef, after?: AfterPersist): RefAction[] {
-  const token = refs.nextToken++
+/** @param due replaces the due time of a state that has just changed */
+export function persist(
+  refs: Refs,
+  local: LocalRef,
+  after?: AfterPersist,
+  due?: { dueMs: number | undefined }
+): RefAction[] {
   refs.dirty.delete(local.entry.id)
-  if (after !== undefined) refs.afterPersist.set(token, after)
-  const awaited = after !== undefined
+  const write = writeOf(refs, local, due)
+  if (after !== undefined) refs.afterPersist.set(write.token, after)
   const barrier = after?.type === 'adopted' ? { barrier: true } : {}
-  return [{ type: 'persist-ref', token, id: local.entry.id, bytes: stateBytes(local), awaited, ...barrier }]
+  return [{ type: 'persist-ref', ...write, awaited: after !== undefined, ...barrier }]
+}
+
+function writeOf(refs: Refs, local: LocalRef, due?: { dueMs: number | undefined }): RefWrite {
+  const { table } = refs
+  const { id } = local.entry
+  const write = { token: refs.nextToken++, id, bytes: stateBytes(local) }
+  activateRef(table, local)
+  local.row = undefined
+  if (!table.archivable.has(id)) return write
+  const row = rowOf(table, local, due === undefined ? firstDueMs(local, table.self) : due.dueMs)
+  local.row = { token: write.token, digest: row.digest, dueMs: row.dueMs }
+  return { ...write, row }
 }
 
 /** Schedules a write that nobody waits for. */
 export function persistSoon(
-  { dirty }: Refs,
+  { dirty, table }: Refs,
   { nowMs }: Pick<RefContext, 'nowMs'>,
-  { entry }: LocalRef
+  local: LocalRef
 ): void {
-  if (!dirty.has(entry.id)) dirty.set(entry.id, nowMs + WRITE_BACK_MS)
+  activateRef(table, local)
+  if (!dirty.has(local.entry.id)) dirty.set(local.entry.id, nowMs + WRITE_BACK_MS)
+}
+
+/**
+ * Like `persistSoon`, but an archivable ref that has all its receipts does not wait. Its state then usually
+ * replaces that of its vote before either has reached the archive.
+ */
+export function writeBack(refs: Refs, context: Pick<RefContext, 'nowMs'>, local: LocalRef): RefAction[] {
+  const { id, best, rivals } = local.entry
+  if (refs.table.archivable.has(id) && best !== undefined && rivals.length === 0 && isUnanimous(best))
+    return persist(refs, local)
+  persistSoon(refs, context, local)
+  return []
 }
 
 /** The states that must still be written before the node stops. */
-export function unkeptRefs({ dirty, table }: Refs): { id: string; bytes: Uint8Array }[] {
-  const all = [...dirty.keys()].map((id) => table.stored.get(id))
-  return all.flatMap((local) => (local === undefined ? [] : { id: local.entry.id, bytes: stateBytes(local) }))
+export function unkeptRefs(refs: Refs): RefWrite[] {
+  const all = [...refs.dirty.keys()].flatMap((id) => refs.table.stored.get(id) ?? [])
+  return all.map((local) => writeOf(refs, local))
 }
 
 /** Writes the states whose write-back delay has passed. */
@@ -258,8 +306,8 @@ export function mergeRecords(
   records: readonly KnownRef[]
 ): RefAction[] {
   const actions = learnRecords(refs, local, records)
-  if (actions !== undefined && local.stored) persistSoon(refs, context, local)
-  return actions ?? []
+  if (actions === undefined) return []
+  return local.stored ? [...actions, ...writeBack(refs, context, local)] : actions
 }
 
 /** Merges records and returns the resulting actions. Undefined if nothing changed. */
@@ -310,12 +358,10 @@ export function mergePushedEntry(
   if (id === undefined) return []
   const known = knownRef(table, id) ?? ensureRef(table, id, false)
   const merged = mergeRecords(refs, context, known, records)
-  const wasStored = known.stored
-  if (!wasStored && !isStoredBy(table, context.holders, id, table.self)) return merged
+  if (known.stored ? after === undefined : !isStoredBy(table, context.holders, id, table.self)) return merged
   const local = ensureRef(table, id, true)
   if (after !== undefined) return [...merged, ...persist(refs, local, after)]
-  if (!wasStored) persistSoon(refs, context, local)
-  return merged
+  return [...merged, ...writeBack(refs, context, local)]
 }
 
 /** Verifies a peer's entry. Only in a private network is the peer trusted on which records are forks. */

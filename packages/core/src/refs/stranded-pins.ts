@@ -10,7 +10,7 @@ import { type Holders, onlineMembers } from '../placement/holders.ts'
 import type { NodeRoster } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import { recordType } from './rules/meaning.ts'
-import type { RefRecord } from './rules/record.ts'
+import type { RefOutline, RefRecord } from './rules/record.ts'
 
 /** Whether too few of these voters are still among the network's nodes to form a quorum. */
 export function isQuorumGone(voters: RefRecord['voters'], nodes: { has(peer: PeerId): boolean }): boolean {
@@ -18,7 +18,7 @@ export function isQuorumGone(voters: RefRecord['voters'], nodes: { has(peer: Pee
 }
 
 /** A removed pin counts too: without a quorum its removal is never final, and nothing is released. */
-export function isStrandedPin(roster: NodeRoster | undefined, record: RefRecord): boolean {
+export function isStrandedPin(roster: NodeRoster | undefined, record: RefOutline): boolean {
   const { electorate } = record
   if (roster === undefined || recordType(record) !== 'pin') return false
   return isQuorumGone([electorate], roster.nodes)

@@ -1,15 +1,15 @@
 /**
  * Table of the refs that a node knows. Those that it stores (as a learner or voter) are on disk; those that
  * it only read for callers are cached. Placement and each ref's electorate decide which nodes store it.
+ * Idle pins and removed names are only in the archive, from which they are read when they are needed.
  */
 
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
-import { decode, encode } from '../base/codec.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import { evictOldest } from '../base/lru.ts'
+import { createLru, evictOldest, type Lru } from '../base/lru.ts'
 import {
   type Holders,
   isPeerOnline,
@@ -19,37 +19,34 @@ import {
 } from '../placement/holders.ts'
 import { votersIn } from '../placement/seating.ts'
 import { linkSiblings, nodesOfPerson, type Persons } from '../seats/persons.ts'
-import { type Ballot, newBallot, REF_STATE_VERSION, refStateCodec } from './rules/ballot.ts'
+import type { RefArchive } from './archive.ts'
+import { joinStates, type LocalRef, type Reading, readState } from './local-ref.ts'
+import { newBallot } from './rules/ballot.ts'
 import { isListedEntry, isRegistrar } from './rules/directory.ts'
 import {
   emptyEntry,
   entryDigest,
-  flagForks,
   type KnownRef,
   mergeEntry,
   type RefEntry,
   type RefEntryBytes,
   readEntry,
-  recordsOf,
-  writeEntry
+  recordsOf
 } from './rules/entry.ts'
-import type { RefReceipt } from './rules/receipt.ts'
-import {
-  claimedRefId,
-  compareRefs,
-  ELECTORATE_MAX,
-  ELECTORATE_MIN,
-  type RefRecord,
-  refSlot
-} from './rules/record.ts'
+import { recordType } from './rules/meaning.ts'
+import { isArchivable, type RefPartition } from './rules/partitions.ts'
+import { claimedRefId, ELECTORATE_MAX, ELECTORATE_MIN, type RefRecord, refSlot } from './rules/record.ts'
 import { votersOf } from './rules/update.ts'
 
-/** Refs that one node stores, at about 2 KiB of memory each. */
+/**
+ * Current names that one node stores, at about 2 KiB of memory each. As many pins and removed names may be in
+ * memory beside them, which happens only if they cannot be archived.
+ */
 export const REFS_MAX = 100_000
 const WARNING_PERCENT = 80
-const COUNTED_REFS = 'names and pins, including removed ones'
-export const TABLE_FULL_TEXT = `this node has reached its limit of ${REFS_MAX} ${COUNTED_REFS}`
-const TABLE_FULL_HINT = 'store new data under existing names, or as objects of a bucket'
+const NAMES_HINT = 'remove some names, or store new data under existing names or as objects of a bucket'
+/** Archived refs that stay decoded after they were read: a page of a listing. */
+const COLD_REFS_MAX = 1_024
 /** Cached refs that were read for callers and are not carried. */
 const CACHED_REFS_MAX = 1_024
 
@@ -58,20 +55,6 @@ const RECENT_MAX = 4_096
 
 /** Changes that the table remembers: those of many seconds on a busy node. */
 const CHANGES_MAX = 4_096
-
-export interface LocalRef {
-  readonly entry: RefEntry
-  readonly ballot: Ballot
-  /** Whether it is on this node's disk. */
-  stored: boolean
-  /** This node's signed vote, withheld until it is durable. */
-  pendingVote?: RefReceipt | undefined
-  /** Whether this is only the state from disk: no other node has been asked since the start. */
-  isUnconfirmed?: boolean
-  /** Cached until the entry or the membership changes. */
-  digest?: string | undefined
-  learners?: { view: number; peers: readonly PeerId[] } | undefined
-}
 
 export interface RefTable {
   readonly self: PeerId
@@ -83,7 +66,16 @@ export interface RefTable {
   readonly directoryId?: string | undefined
   /** The nodes that are proven to be siblings. They store each other's refs. */
   readonly persons: Persons
+  /** Without one, all refs stay in memory. */
+  readonly archive?: RefArchive | undefined
+  /** The stored refs that are in memory: all current names, and the other refs while they are in use. */
   readonly stored: Map<string, LocalRef>
+  /**
+   * Those of them that belong in the archive, in the order of their last changes. The value is the time at
+   * which the eviction has first seen that change.
+   */
+  readonly archivable: Map<string, number | undefined>
+  readonly cold: Lru<string, LocalRef>
   readonly read: Map<string, LocalRef>
   /** Ref ids by the hashes of recent records. */
   readonly recent: Map<string, string>
@@ -96,102 +88,79 @@ export interface RefTable {
 }
 
 export function createRefTable(
-  options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId'>
+  options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId' | 'archive'>
 ): RefTable {
-  const none = { persons: new Map(), stored: new Map(), read: new Map(), recent: new Map() }
-  return { ...options, ...none, version: 0, changes: [], order: undefined }
+  return {
+    ...options,
+    persons: new Map(),
+    stored: new Map(),
+    archivable: new Map(),
+    cold: createLru({ max: COLD_REFS_MAX }),
+    read: new Map(),
+    recent: new Map(),
+    version: 0,
+    changes: [],
+    order: undefined
+  }
 }
 
-/** Loads a ref from disk. @throws CairnError BAD_MESSAGE if it is damaged */
-export function loadRef(table: RefTable, bytes: Uint8Array, isVerified = false): void {
-  const crypto = isVerified ? { ...table.crypto, verify: () => true } : table.crypto
-  const local = readState(bytes, { network: table.network, crypto })
+/**
+ * Loads a ref from its file. A crash may have left another state of it in the archive, which is merged.
+ * @returns the ref, if the archive must learn of the result
+ * @throws CairnError BAD_MESSAGE if it is damaged
+ */
+export function loadRef(table: RefTable, bytes: Uint8Array, isVerified = false): LocalRef | undefined {
+  const filed = readState(bytes, isVerified ? trusting(table) : table)
+  const archived = table.archive?.read(filed.entry.id)
+  const local = archived && readState(joinStates(bytes, archived.bytes, trusting(table)), trusting(table))
+  addRef(table, local ?? filed)
+  return local
+}
+
+/** For states that were verified before they were stored, and have a checksum. */
+function trusting({ network, crypto: { sha256 } }: RefTable): Reading {
+  return { network, crypto: { sha256, verify: () => true } }
+}
+
+function addRef(table: RefTable, local: LocalRef): void {
   table.stored.set(local.entry.id, local)
   recordChange(table, local.entry.id)
   table.order = undefined
 }
 
-function readState(bytes: Uint8Array, table: Pick<RefTable, 'network' | 'crypto'>): LocalRef {
-  const state = decode(refStateCodec, bytes)
-  const records = flagForks(readEntry(state.entry, table.network, table.crypto))
-  const [first] = records
-  if (state.version !== REF_STATE_VERSION || first === undefined) {
-    throw new CairnError('BAD_MESSAGE', 'refused ref: its file holds no record')
-  }
-  const entry = emptyEntry(first.record.id)
-  mergeEntry(entry, records, state.vote?.hash)
-  const ballot = { vote: state.vote, floor: state.floor }
-  return { entry, ballot, stored: true, isUnconfirmed: true }
+export function knownRef(table: RefTable, id: string): LocalRef | undefined {
+  return table.stored.get(id) ?? table.read.get(id) ?? coldRef(table, id)
 }
 
-/**
- * Merges two stored states of a ref. Either may be ahead in part; no vote or receipt is lost.
- * @throws CairnError BAD_MESSAGE if one is damaged
- */
-export function joinStates(
-  one: Uint8Array,
-  other: Uint8Array,
-  options: Pick<RefTable, 'network' | 'crypto'>
-): Uint8Array {
-  const local = readState(one, options)
-  const { entry, ballot } = readState(other, options)
-  const { vote, floor } = local.ballot
-  const isLater = vote === undefined || (ballot.vote !== undefined && compareRefs(ballot.vote, vote) > 0)
-  local.ballot.vote = isLater ? ballot.vote : vote
-  // A vote for a recovery removes the floor.
-  const epochs = (ballot.vote?.epoch ?? 0) - (vote?.epoch ?? 0)
-  local.ballot.floor = Math.max(epochs > 0 ? 0 : floor, epochs < 0 ? 0 : ballot.floor)
-  mergeEntry(local.entry, recordsOf(entry), local.ballot.vote?.hash)
-  return stateBytes(local)
+/** A ref that this node stores, in memory or in the archive. */
+export function storedRef(table: RefTable, id: string): LocalRef | undefined {
+  return table.stored.get(id) ?? coldRef(table, id)
 }
 
-/** Whether a stored state is undamaged. */
-export function checkRefState(bytes: Uint8Array, network: string, crypto: Crypto): boolean {
-  try {
-    loadRef(createRefTable({ self: '' as PeerId, network, crypto, replicas: 1 }), bytes)
-    return true
-  } catch (error) {
-    if (CairnError.is(error)) return false
-    throw error
-  }
+function coldRef(table: RefTable, id: string): LocalRef | undefined {
+  const cached = table.cold.get(id)
+  const archived = cached === undefined ? table.archive?.read(id) : undefined
+  if (archived === undefined) return cached
+  const local = readState(archived.bytes, trusting(table))
+  local.row = { token: 0, digest: archived.digest, dueMs: archived.dueMs }
+  local.isCold = true
+  table.cold.set(id, local)
+  return local
 }
 
-/** The records in a stored state. @throws CairnError BAD_MESSAGE if it is damaged */
-export function recordsInState(
-  bytes: Uint8Array,
-  network: string,
-  crypto: Pick<Crypto, 'sha256' | 'verify'>
-): RefRecord[] {
-  return readEntry(decode(refStateCodec, bytes).entry, network, crypto).map(({ record }) => record)
+/** Puts an archived ref among those that the periodic scans see. */
+export function activateRef(table: RefTable, local: LocalRef): void {
+  if (local.isCold !== true) return
+  local.isCold = false
+  table.cold.delete(local.entry.id)
+  addRef(table, local)
 }
 
-/** Encodes a ref's state for the disk, including the pending vote. */
-export function stateBytes({ entry, ballot, pendingVote }: LocalRef): Uint8Array {
-  const { vote, floor } = ballot
-  return encode(refStateCodec, {
-    version: REF_STATE_VERSION,
-    entry: writeEntry(pendingVote === undefined ? entry : withVote(entry, pendingVote)),
-    vote,
-    floor,
-    boots: []
-  })
-}
-
-function withVote({ id, best, rivals, forks }: RefEntry, vote: RefReceipt): RefEntry {
-  const add = ({ record, receipts }: KnownRef): KnownRef => {
-    const isFor = record.hash === vote.hash && !receipts.has(vote.voter)
-    return { record, receipts: isFor ? new Map([...receipts, [vote.voter, vote]]) : receipts }
-  }
-  return { id, best: best && add(best), rivals: rivals.map(add), forks: forks.map(add) }
-}
-
-/** Whether a rival may have been committed before this start, which only other nodes would know. */
-export function mayBeBehind({ entry, isUnconfirmed = false }: LocalRef): boolean {
-  return isUnconfirmed && entry.rivals.length > 0
-}
-
-export function knownRef({ stored, read }: RefTable, id: string): LocalRef | undefined {
-  return stored.get(id) ?? read.get(id)
+/** Takes a ref out of memory. The archive must have its state. */
+export function evictRef(table: RefTable, local: LocalRef): void {
+  dropRef(table, local.entry.id)
+  local.isCold = true
+  table.cold.set(local.entry.id, local)
 }
 
 /**
@@ -209,42 +178,77 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
   return recent.get(toHex(sha256(record))) ?? claimedRefId(record, sha256)
 }
 
-export function canStoreRef({ stored, directoryId }: RefTable, id: string): boolean {
-  return stored.size < REFS_MAX || stored.has(id) || id === directoryId
-}
+const nameCount = ({ stored, archivable }: RefTable): number => stored.size - archivable.size
 
-/** @throws CairnError FULL if the ref would exceed the limit */
-export function checkRefLimit(table: RefTable, id: string): void {
-  if (!canStoreRef(table, id))
-    throw new CairnError('FULL', `nothing was created: ${TABLE_FULL_TEXT}`, { hint: TABLE_FULL_HINT })
+/** Why this node cannot propose a record now. Undefined if it can. */
+export function refusalOf(table: RefTable, record: RefRecord): CairnError | undefined {
+  const { stored, archivable, archive, directoryId } = table
+  const { id, root } = record
+  if (archive?.isAvailable() === false) {
+    return new CairnError('BUSY', 'nothing was changed: this node cannot read its table of pins now', {
+      hint: 'try again; if it lasts, the log of the node has the cause'
+    })
+  }
+  const isArchived = archive !== undefined && (root === undefined || recordType(record) === 'pin')
+  if (id === directoryId || (stored.has(id) && (isArchived || !archivable.has(id)))) return undefined
+  if (!isArchived && nameCount(table) >= REFS_MAX) {
+    return new CairnError(
+      'FULL',
+      `nothing was created: this node has reached its limit of ${REFS_MAX} names`,
+      {
+        hint: NAMES_HINT
+      }
+    )
+  }
+  // The eviction keeps up to REFS_MAX in memory for older peers, and needs some seconds for any others.
+  if (isArchived && archivable.size >= 1.5 * REFS_MAX) {
+    return new CairnError(
+      'FULL',
+      `nothing was changed: ${archivable.size} pins wait to be written to the disk`,
+      {
+        hint: 'cairn status shows whether the disk is full or failing'
+      }
+    )
+  }
+  return undefined
 }
 
 /** A warning from 80 % of the limit on. */
-export function tableWarning({ stored }: RefTable): string | undefined {
-  if (100 * stored.size < WARNING_PERCENT * REFS_MAX) return undefined
-  return `this node has ${stored.size} of at most ${REFS_MAX} ${COUNTED_REFS}: ${TABLE_FULL_HINT}`
+export function tableWarning(table: RefTable): string | undefined {
+  if (100 * nameCount(table) < WARNING_PERCENT * REFS_MAX) return undefined
+  return `this node has ${nameCount(table)} of at most ${REFS_MAX} names: ${NAMES_HINT}`
+}
+
+/** Whether there is memory for a ref that a peer sends. A peer's proposer has applied the tighter limits. */
+export function canStoreRef({ stored, directoryId }: RefTable, id: string): boolean {
+  return stored.size < 3 * REFS_MAX || stored.has(id) || id === directoryId
 }
 
 /**
- * Returns the ref, adding it to the table if necessary. `mustStore` stores it on disk. @throws CairnError
- * FULL
+ * Returns the ref, adding it to the table if necessary. `isStored` stores it on disk.
+ * @throws CairnError FULL
  */
 export function ensureRef(table: RefTable, id: string, isStored: boolean): LocalRef {
-  const mustStore = isStored || id === table.directoryId
-  const known = knownRef(table, id)
-  if (known !== undefined && (known.stored || !mustStore)) return known
-  const local = known ?? { entry: emptyEntry(id), ballot: newBallot(), stored: mustStore }
-  if (!mustStore) {
-    table.read.set(id, local)
-    evictOldest(table.read, CACHED_REFS_MAX)
-    return local
-  }
-  checkRefLimit(table, id)
+  if (!isStored && id !== table.directoryId) return knownRef(table, id) ?? cacheRef(table, id)
+  if (!canStoreRef(table, id)) throw new CairnError('FULL', 'the table of names is full')
+  return storeRef(table, id)
+}
+
+function cacheRef(table: RefTable, id: string): LocalRef {
+  const local = { entry: emptyEntry(id), ballot: newBallot(), stored: false }
+  table.read.set(id, local)
+  evictOldest(table.read, CACHED_REFS_MAX)
+  return local
+}
+
+/** Like `ensureRef`, for a caller that has applied its own limit. */
+export function storeRef(table: RefTable, id: string): LocalRef {
+  const local = knownRef(table, id) ?? { entry: emptyEntry(id), ballot: newBallot(), stored: false }
+  activateRef(table, local)
+  if (local.stored) return local
   table.read.delete(id)
   local.stored = true
-  table.stored.set(id, local)
-  recordChange(table, id)
-  table.order = undefined
+  addRef(table, local)
   return local
 }
 
@@ -257,6 +261,10 @@ export function dropRef(table: RefTable, id: string): void {
 
 function recordChange(table: RefTable, id: string): void {
   table.changes[table.version++ % CHANGES_MAX] = id
+  if (table.archive === undefined) return
+  const entry = table.stored.get(id)?.entry
+  table.archivable.delete(id)
+  if (entry !== undefined && isArchivable(entry)) table.archivable.set(id, undefined)
 }
 
 /**
@@ -286,6 +294,7 @@ export function applyRecords(table: RefTable, local: LocalRef, records: readonly
     table.recent.set(record.hash, record.id)
     evictOldest(table.recent, RECENT_MAX)
   }
+  if (changed) activateRef(table, local)
   if (changed && local.stored) recordChange(table, local.entry.id)
   return changed
 }
@@ -359,6 +368,20 @@ export function isStoredBy(table: RefTable, holders: Holders, id: string, peer: 
   return (
     directory !== undefined && entry !== undefined && isRegistrar(directory, peer) && isListedEntry(entry)
   )
+}
+
+/** The same as `isStoredBy`, for every settled ref of a partition. */
+export function isPartitionStoredBy(
+  table: RefTable,
+  holders: Holders,
+  { slot, refClass }: RefPartition,
+  peer: PeerId
+): boolean {
+  const { kind, owner, replicas, electorate } = refClass
+  if (owner === peer || electorate.includes(peer) || table.persons.get(owner)?.includes(peer)) return true
+  if (reachableHolders(holders, slot, Math.max(ELECTORATE_MIN, replicas)).includes(peer)) return true
+  const directory = kind === 'name' ? directoryRecord(table) : undefined
+  return directory !== undefined && isRegistrar(directory, peer)
 }
 
 /**

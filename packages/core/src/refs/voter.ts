@@ -6,6 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { isNewRecovery, isOnlyProposal } from './catch-up.ts'
 import { hasLostState, rollbackCheckIn } from './eligibility.ts'
+import type { LocalRef } from './local-ref.ts'
 import type { RefMessage } from './messages.ts'
 import { afterCheck } from './rollback-check.ts'
 import { decideVote, type Proposal, type VoteDecision } from './rules/ballot.ts'
@@ -21,9 +22,10 @@ import {
   type RefAction,
   type RefContext,
   type Refs,
-  sendTo
+  sendTo,
+  writeBack
 } from './state.ts'
-import { applyRecords, ensureRef, type LocalRef, verifyEntry } from './table.ts'
+import { applyRecords, ensureRef, verifyEntry } from './table.ts'
 
 export function onPropose(
   refs: Refs,
@@ -196,7 +198,10 @@ export function releaseVote(
   ]
   if (pendingVote?.hash === hash) {
     local.pendingVote = undefined // it is on disk now
-    return { receipt: pendingVote, merged: learnRecords(refs, local, withOwnReceipt(pendingVote)) ?? [] }
+    const learned = learnRecords(refs, local, withOwnReceipt(pendingVote)) ?? []
+    // The row of the archive does not count it yet.
+    const written = local.row === undefined ? [] : writeBack(refs, context, local)
+    return { receipt: pendingVote, merged: [...learned, ...written] }
   }
   const receipt = known.receipts.get(self) ?? signVote({ network, voter: self, hash, timeMs: atMs }, crypto)
   return { receipt, merged: mergeRecords(refs, context, local, withOwnReceipt(receipt)) }

@@ -2,7 +2,9 @@
  * The refs that a periodic scan must visit, so that idle ones cost it nothing. The scan deletes each id that
  * needs no work. The id returns when its ref changes, and all return when the scan's other inputs do.
  */
-import { changedSince, type LocalRef, type RefTable } from './table.ts'
+
+import type { LocalRef } from './local-ref.ts'
+import { changedSince, type RefTable } from './table.ts'
 
 export interface RefWorklist {
   readonly ids: Set<string>

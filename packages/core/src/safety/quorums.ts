@@ -4,12 +4,12 @@
  * them needs no quorum.
  */
 import type { PeerId } from '../base/block.ts'
+import type { LocalRef } from '../refs/local-ref.ts'
 import { isBelowFloor, openGroups } from '../refs/rules/catch-up.ts'
 import { hasMajorities, registrarGroups } from '../refs/rules/directory.ts'
 import type { RefEntry } from '../refs/rules/entry.ts'
 import { recordType } from '../refs/rules/meaning.ts'
 import { DIRECTORY_NAME } from '../refs/rules/system-names.ts'
-import type { LocalRef } from '../refs/table.ts'
 
 export interface RefProblem {
   owner: PeerId

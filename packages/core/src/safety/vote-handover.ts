@@ -4,8 +4,10 @@
  * confirms, so when several leave at once, the last to begin still leaves a quorum behind.
  */
 import type { PeerId } from '../base/block.ts'
+import { CairnError } from '../base/errors.ts'
 import { type Runtime, sleep, type Task } from '../base/task.ts'
 import { type Holders, isPeerOnline, onlineMembers } from '../placement/holders.ts'
+import { hasAllNames } from '../refs/archive-waking.ts'
 import { catchingUp } from '../refs/eligibility.ts'
 import { hasMajorities } from '../refs/rules/directory.ts'
 import { recordsOf } from '../refs/rules/entry.ts'
@@ -38,6 +40,26 @@ type Node = { readonly refs: Refs; readonly holders: Holders }
 
 /** Returns the names that still need this node. If there are any, it must stay. */
 export function* handOverVotes(node: Node, ports: VoteHandoverPorts): Task<Name[]> {
+  const { runtime } = ports
+  node.refs.archiving.isLeaving = true
+  try {
+    for (
+      const untilMs = runtime.nowMs() + STALL_MS;
+      !hasAllNames(node.refs);
+      yield* sleep(runtime, POLL_MS)
+    ) {
+      if (runtime.nowMs() >= untilMs)
+        throw new CairnError('BUSY', 'this node stays, because it cannot read its removed names', {
+          hint: 'the log of the node has the cause'
+        })
+    }
+    return yield* handOverLoaded(node, ports)
+  } finally {
+    node.refs.archiving.isLeaving = false
+  }
+}
+
+function* handOverLoaded(node: Node, ports: VoteHandoverPorts): Task<Name[]> {
   const { runtime } = ports
   for (let least = Number.POSITIVE_INFINITY, untilMs = 0; ; yield* sleep(runtime, POLL_MS)) {
     const peers = onlineMembers(node.holders)

@@ -3,8 +3,8 @@ import * as assert from 'uvu/assert'
 import { MEMBER_LIMITS } from '../../src/base/limits.ts'
 import {
   hasFingerprintSums,
+  hasRefArchive,
   isSupportedVersion,
-  listsByKey,
   releaseOf,
   versionToGossip
 } from '../../src/membership/version.ts'
@@ -22,7 +22,7 @@ test('0.6.0 and later releases are supported, and no others', () => {
 test('a gossiped version has the letter and the protocol level that 0.6.0 reads', () => {
   const versions = [true, false].map((hasSums) => versionToGossip('0.7.0', { hasSums }))
   assert.equal(versions, ['0.7.0+kf4', '0.7.0+k4'])
-  assert.equal([...versions, OF_0_6_0].map(listsByKey), [true, true, false])
+  assert.equal([...versions, OF_0_6_0].map(hasRefArchive), [true, true, false])
   assert.equal([...versions, OF_0_6_0].map(hasFingerprintSums), [true, false, true])
 })
 

@@ -44,20 +44,20 @@ function member(n: number, records: readonly RefRecord[]) {
   const learn = (one: RefRecord) =>
     applyRecords(table, ensureRef(table, one.id, true), [voted(one, 'a', 'b')])
   for (const one of records) learn(one)
-  return { table, state: createAntiEntropy(0), learn, ignores: '', listsByKey: true }
+  return { table, state: createAntiEntropy(0), learn, ignores: '', hasArchive: true }
 }
 type Member = ReturnType<typeof member>
 
 /** Lists on the first member. Returns the hashes of the records, and what that has cost. */
 function list(members: readonly Member[], currentOnly = true, selection?: RefSelection) {
   const { state, table } = members[0] as Member
-  const listsByKey = (id: PeerId) => members.some((one) => one.table.self === id && one.listsByKey)
+  const hasArchive = (id: PeerId) => members.some((one) => one.table.self === id && one.hasArchive)
   const context = {
     holders,
     nowMs: 0,
     eligibility: () => 'counts' as const,
     isExpired: () => false,
-    listsByKey
+    hasArchive
   }
   for (const one of members) one.table.stored.reads = 0
   const actions: ListAction[] = startListing(state, table, context, {
@@ -86,7 +86,7 @@ function list(members: readonly Member[], currentOnly = true, selection?: RefSel
     assert.ok(
       type === 'ref-list' ||
         type === 'ref-list-others' ||
-        (type === 'ref-list-keys' && other.listsByKey) ||
+        (type === 'ref-list-keys' && other.hasArchive) ||
         type === 'ref-list-removals'
     )
     const page = listPage(other.state, other.table, context, message)
@@ -173,10 +173,10 @@ const PINS = Array.from({ length: 400 }, (_, i) => titled(`title ${i}`))
 
 listing('pages cover each record once, wherever it is, also beside a node that cannot select', () => {
   const removed = PINS.slice(0, 40)
-  for (const listsByKey of [true, false]) {
+  for (const hasArchive of [true, false]) {
     const members = [0, 1, 2].map((n) => {
       const held = [...PINS, ...removed.map(removalOf)].filter((_, i) => i % 3 === n)
-      return { ...member(n, held), listsByKey: listsByKey || n !== 1 }
+      return { ...member(n, held), hasArchive: hasArchive || n !== 1 }
     })
     const pages = [list(members, true, { keys: [LISTING_KEYS.pins], limit: 70 })]
     for (let after = pages[0]?.next; after !== undefined; after = pages.at(-1)?.next)

@@ -32,7 +32,7 @@ messages('every message round-trips through its encoding', () => {
     { type: 'ref-marked', counter, previous: { ...counter, signature } },
     { type: 'ref-list', token: 1, owner: OWNER, after: id },
     { type: 'ref-list-others', token: 1, owner: OWNER, after: id, known: [{ id, digest: 'c'.repeat(16) }] },
-    { type: 'ref-list-keys', token: 1, owner: OWNER, after: id, known: [], keys: ['pins'] },
+    { type: 'ref-list-keys', token: 1, owner: OWNER, after: id, known: [], keys: ['pins'], through: id },
     { type: 'ref-list-removals', token: 1, ids: [id] },
     { type: 'ref-listed', token: 1, records: entry.records, next: undefined },
     { type: 'ref-expiry-poll', token: 1, id, hash: 'b'.repeat(64) },

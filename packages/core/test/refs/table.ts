@@ -2,6 +2,7 @@ import { CairnError, checkRefState, joinStates } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { removeExpiredMembers } from '../../src/placement/holders.ts'
+import { stateBytes } from '../../src/refs/local-ref.ts'
 import type { Ballot } from '../../src/refs/rules/ballot.ts'
 import { emptyEntry, type KnownRef, writeEntry } from '../../src/refs/rules/entry.ts'
 import { sharedWith } from '../../src/refs/shared-refs.ts'
@@ -17,7 +18,6 @@ import {
   loadRef,
   onlineLearners,
   slotLearners,
-  stateBytes,
   verifyEntry
 } from '../../src/refs/table.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
@@ -136,7 +136,7 @@ tables('a ref is carried by the holders of its slot, its voters and its owner', 
 
 tables('the number of carried refs is bounded', () => {
   const one = table()
-  for (let i = 0; i < 100_000; i++) ensureRef(one, `${i}`, true)
+  for (let i = 0; i < 300_000; i++) ensureRef(one, `${i}`, true)
   assert.throws(
     () => ensureRef(one, 'more', true),
     (error: unknown) => CairnError.is(error, 'FULL')

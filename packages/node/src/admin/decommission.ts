@@ -6,6 +6,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import { promiseTask, runTask, systemRuntime } from '@cairn/blocks'
 import {
+  archivePeers,
   CairnError,
   counted,
   type Departure,
@@ -17,6 +18,7 @@ import {
   sleepingStoringMembers
 } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
+import { knowsAllPeers } from '../health/all-peers.ts'
 import { promotedNames } from '../health/duplicate-names.ts'
 import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'
@@ -25,7 +27,7 @@ import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type DecommissionDeps = QueryDeps &
-  Pick<Shell, 'home' | 'refs' | 'summariesDelivered' | 'drained' | 'eventsProcessed'>
+  Pick<Shell, 'home' | 'network' | 'refs' | 'summariesDelivered' | 'drained' | 'eventsProcessed'>
 
 /** Polling interval during the handover, ms. */
 const POLL_MS = 200
@@ -104,7 +106,11 @@ async function awaitHandover(
     // Other nodes began to leave, died or became full in the meantime.
     if (verdict === 'stay') throw await tooFewReplicas(shell, departure)
     onProgress?.(left)
-    if (verdict === 'go' && (await othersStay(shell))) return await replaceAsVoter(shell, signal)
+    if (verdict === 'go' && (await othersStay(shell))) {
+      await replaceAsVoter(shell, signal)
+      // Pins have no quorum that would vouch for their copies.
+      return await shell.refs.shareArchive(knowsAllPeers(shell) ? archivePeers(shell.core) : [])
+    }
     if (left.blocks < fewestBlocks) {
       fewestBlocks = left.blocks
       progressMs = performance.now()

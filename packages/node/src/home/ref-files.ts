@@ -1,16 +1,17 @@
 /**
- * Durable ref state: one small file per ref, and the node's voter state. State that others will rely on goes
- * to a write-ahead log first (`ref-journal.ts`), with one sync per group. The files are replaced atomically a
- * moment later, and are all that remains after a clean stop.
+ * Durable ref state: one small file per current name, the archive of the other refs, and the node's voter
+ * state. State that others will rely on goes to a write-ahead log first (`ref-journal.ts`), with one sync per
+ * group. A checkpoint writes it to the files and the archive a moment later, and a clean stop leaves no log.
  */
 
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Crypto, LoggedBlock, RefOptions } from '@cairn/core'
+import type { Crypto, LoggedBlock, RefOptions, RefWrite } from '@cairn/core'
 import { asCairnError } from '../base/errors.ts'
 import { makeDirectory, syncDirectory, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import type { BlockBacklog } from './block-backlog.ts'
+import type { ArchiveStore } from './ref-archive.ts'
 import { createRefJournal, DROPPED, LOG_ID } from './ref-journal.ts'
 import { writeChecksummed } from './ref-manifest.ts'
 import { BOOT_FILE, loadRefDirectory, RESTORED_FILE, VOTER_FILE } from './ref-startup.ts'
@@ -25,13 +26,22 @@ const BLOCKS_MS_MAX = 5_000
 /** Checkpoint delay after a failed write, ms. */
 const AGAIN_MS = 10_000
 
+/** The place of a state in the archive, if it belongs there. */
+type Archiving = Pick<RefWrite, 'token' | 'row'>
+type State = Pick<RefWrite, 'bytes'> & Partial<Archiving>
+
 export interface RefFiles {
+  readonly archive: ArchiveStore
   /** The loaded state, for the core. */
   readonly options: RefOptions
   /** Resolves once these bytes, or later ones of the same ref, are durable. */
-  persist(id: string, bytes: Uint8Array): Promise<void>
+  persist(id: string, bytes: Uint8Array, archiving?: Archiving): Promise<void>
   /** Schedules a write that nobody waits for. */
-  persistSoon(id: string, bytes: Uint8Array): void
+  persistSoon(id: string, bytes: Uint8Array, archiving?: Archiving): void
+  /** The listener gets the token of the latest row in the archive, after each batch. */
+  onArchived(listener: (token: number) => void): void
+  /** Writes the waiting states to their files and to the archive now. */
+  checkpoint(): Promise<void>
   /** Resolves once all earlier states are durable. */
   flush(): Promise<void>
   drop(id: string): Promise<void>
@@ -64,7 +74,7 @@ export async function openRefFiles(
 ): Promise<RefFiles> {
   const directory = join(home, 'refs')
   await makeDirectory(directory)
-  const { options, replayed, write } = await loadRefDirectory(directory, { network, crypto, log })
+  const { options, replayed, write, archive } = await loadRefDirectory(directory, { network, crypto, log })
   backlog.add('', replayed.blocks)
   await backlog.flush()
   let { boot, restored } = options
@@ -75,16 +85,30 @@ export async function openRefFiles(
   let hasBlocks = isReplayed
   let rotatedMs = performance.now()
   /** States that are not in the files yet. */
-  let behind = new Map<string, Uint8Array>()
+  let behind = new Map<string, State>()
+  let onArchived: ((token: number) => void) | undefined
   /** The latest states of the refs that had an unlogged write since their last checkpoint. */
   const unlogged = new Map<string, Uint8Array>()
   /** Refs that were handed over and not carried again since. Their files are about to be deleted. */
   const dropped = new Set<string>()
   let timer: NodeJS.Timeout | undefined
-  let isClosed = false
+  let closing: Promise<void> | undefined
   /** Serializes changes to the files. */
   const serial = serialQueue()
 
+  /** A state that moves between a file and the archive is written before its old place is cleared. */
+  const writeStates = async (batch: ReadonlyMap<string, State | undefined>): Promise<void> => {
+    const states = [...batch]
+    const archived = states.flatMap(([id, state]) => (state?.row ? [{ ...state, row: state.row, id }] : []))
+    const others = states.filter(([, state]) => state?.row === undefined)
+    await archive.write(new Map(archived.map((state) => [state.id, state])))
+    await write(
+      new Map(states.map(([id, state]) => [id, state?.row ? undefined : state?.bytes])),
+      journal.position()
+    )
+    await archive.write(new Map(others.map(([id]) => [id, undefined])))
+    if (archived.length > 0) onArchived?.(archived.reduce((last, { token = 0 }) => Math.max(last, token), 0))
+  }
   const writeFiles = async (isLast = false): Promise<void> => {
     // A backlog that the store does not take is not copied again and again.
     const isOld = performance.now() - rotatedMs > BLOCKS_MS_MAX && journal.isLong(backlog.bytes(), 0)
@@ -100,7 +124,7 @@ export async function openRefFiles(
       await journal.blocksSynced()
       if (rewritten.length > 0) await journal.addBlocks(rewritten)
       if (isDue) await Promise.all(liveLogs().map((record) => journal.add(LOG_ID, record)))
-      if (batch.size > 0) await write(batch, journal.position())
+      if (batch.size > 0) await writeStates(batch)
       // Without the old log, a file must have its new content.
       if (isDue) await write(new Map(), journal.position())
     } catch (error) {
@@ -109,11 +133,11 @@ export async function openRefFiles(
       behind = new Map([...batch, ...behind])
       throw error
     }
-    for (const [id, bytes] of batch) if (unlogged.get(id) === bytes) unlogged.delete(id)
+    for (const [id, { bytes }] of batch) if (unlogged.get(id) === bytes) unlogged.delete(id)
     await forget?.()
   }
   const later = (afterMs: number): void => {
-    if (isClosed) return
+    if (closing !== undefined) return
     timer ??= setTimeout(async () => {
       let nextMs = BEHIND_MS
       try {
@@ -127,25 +151,40 @@ export async function openRefFiles(
     }, afterMs)
     timer.unref() // the state is already in the write-ahead log
   }
-  const persistSoon = (id: string, bytes: Uint8Array): void => {
-    behind.set(id, bytes)
+  const persistSoon = (id: string, bytes: Uint8Array, archiving: Archiving | undefined): void => {
+    behind.set(id, { ...archiving, bytes })
     dropped.delete(id)
     later(BEHIND_MS)
   }
   const flush = async (): Promise<void> => {
     await Promise.all([...unlogged].map(([id, bytes]) => journal.add(id, bytes)))
   }
+  const close = async (): Promise<void> => {
+    clearTimeout(timer)
+    try {
+      await backlog.close()
+      await journal.close()
+      await serial(() => writeFiles(true))
+    } finally {
+      await journal.close().finally(archive.close)
+    }
+  }
   if (hasBlocks) later(BEHIND_MS)
   return {
     options,
+    archive,
     flush,
-    persist(id, bytes) {
-      persistSoon(id, bytes)
+    onArchived(listener) {
+      onArchived = listener
+    },
+    checkpoint: () => serial(() => writeFiles()),
+    persist(id, bytes, archiving) {
+      persistSoon(id, bytes, archiving)
       if (unlogged.has(id)) unlogged.set(id, bytes)
       return journal.add(id, bytes)
     },
-    persistSoon(id, bytes) {
-      persistSoon(id, bytes)
+    persistSoon(id, bytes, archiving) {
+      persistSoon(id, bytes, archiving)
       unlogged.set(id, bytes)
     },
     logBlocks(hash, blocks) {
@@ -173,7 +212,10 @@ export async function openRefFiles(
       dropped.add(id)
       await journal.add(id, DROPPED)
       await serial(async () => {
-        if (dropped.delete(id)) await write(new Map([[id, undefined]]), journal.position())
+        // Those that have been dropped meanwhile share the write.
+        const ids = [...dropped]
+        dropped.clear()
+        if (ids.length > 0) await writeStates(new Map(ids.map((one) => [one, undefined])))
       })
     },
     async persistBoot(next, voter) {
@@ -186,16 +228,9 @@ export async function openRefFiles(
       await syncDirectory(directory)
       restored = undefined
     },
-    async close() {
-      isClosed = true
-      clearTimeout(timer)
-      await backlog.close()
-      try {
-        await journal.close()
-        await serial(() => writeFiles(true))
-      } finally {
-        await journal.close()
-      }
+    close() {
+      closing ??= close()
+      return closing
     }
   }
 }

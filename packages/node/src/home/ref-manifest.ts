@@ -12,7 +12,8 @@ import { readIfExists, syncDirectory, writeAtomically, writeSynced } from '../ba
 import type { JournalPosition } from './ref-journal.ts'
 
 const MANIFEST_FILE = 'manifest'
-const MANIFEST_VERSION = 1
+/** Version 1 had no archive. */
+const MANIFEST_VERSION = 2
 const CHECKSUM_BYTES = 8
 /** The digest of a file that does not exist. */
 const ABSENT = 0n
@@ -21,7 +22,9 @@ const digest = z.string().transform((text) => BigInt(`0x${text}`))
 const manifestFile = z.object({
   sum: digest,
   changing: z.record(z.string(), z.array(digest)),
-  journal: z.object({ number: z.int(), size: z.int() }).optional()
+  journal: z.object({ number: z.int(), size: z.int() }).optional(),
+  /** The batches that the archive has at least. */
+  archive: z.int().default(0)
 })
 export type Manifest = z.infer<typeof manifestFile>
 
@@ -50,7 +53,7 @@ export async function readManifest(directory: string): Promise<Manifest | 'damag
   const bytes = await readChecksummed(join(directory, MANIFEST_FILE))
   if (bytes === undefined || bytes === 'damaged') return bytes
   const stored = JSON.parse(bytes.toString()) as { version: number }
-  if (stored.version === MANIFEST_VERSION) return manifestFile.parse(stored)
+  if (stored.version <= MANIFEST_VERSION) return manifestFile.parse(stored)
   throw new CairnError('NEWER_VERSION', `refs/${MANIFEST_FILE} was written by a newer version of Cairn`, {
     hint: 'run that version'
   })
@@ -71,21 +74,30 @@ export function matchesManifest(
  * Returns the function that changes the files and the manifest durably. Calls must not overlap.
  * @param files the present contents of the directory
  */
-export function createRefFileWriter(directory: string, files: ReadonlyMap<string, Uint8Array>) {
+export function createRefFileWriter(
+  directory: string,
+  files: ReadonlyMap<string, Uint8Array>,
+  archiveBatches: () => number
+) {
   const digests = new Map([...files].map(([id, bytes]) => [id, digestOf(id, bytes)]))
   let total = [...digests.values()].reduce((sum, one) => sum ^ one, 0n)
   return async (batch: RefBatch, journal?: JournalPosition): Promise<void> => {
-    const changes = [...batch].map(([id, bytes]) => {
-      return { id, bytes, before: digests.get(id) ?? ABSENT, after: digestOf(id, bytes) }
-    })
+    const changes = [...batch]
+      .map(([id, bytes]) => ({ id, bytes, before: digests.get(id) ?? ABSENT, after: digestOf(id, bytes) }))
+      .filter(({ before, after }) => before !== after)
     const sum = changes.reduce((rest, { before }) => rest ^ before, total).toString(16)
     const changing = Object.fromEntries(
       changes.map(({ id, before, after }) => [id, [before.toString(16), after.toString(16)]])
     )
-    const manifest = JSON.stringify({ version: MANIFEST_VERSION, sum, changing, journal })
+    const manifest = JSON.stringify({
+      version: MANIFEST_VERSION,
+      sum,
+      changing,
+      journal,
+      archive: archiveBatches()
+    })
     await writeChecksummed(join(directory, MANIFEST_FILE), Buffer.from(manifest))
     for (const { id, bytes, before, after } of changes) {
-      if (before === after) continue
       const path = join(directory, `${id}.ref`)
       await (bytes === undefined ? rm(path, { force: true }) : writeSynced(path, bytes))
       total ^= before ^ after

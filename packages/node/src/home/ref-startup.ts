@@ -8,6 +8,7 @@ import { join } from 'node:path'
 import { renameWithRetry } from '@cairn/blocks/node'
 import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
 import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
+import { openArchiveAtStart } from './archive-startup.ts'
 import { type Replayed, removeJournals, replayJournals } from './ref-journal.ts'
 import {
   createRefFileWriter,
@@ -46,47 +47,57 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
   const isIntact = typeof manifest === 'object' && matchesManifest(manifest, files)
   const checking = isIntact ? { ...crypto, verify: () => true } : crypto
   const lost = [...files].flatMap(([id, bytes]) => (checkRefState(bytes, network, checking) ? [] : [id]))
+  const boot = (await readCount(directory, BOOT_FILE)) + 1
+  let isRestored = names.includes(RESTORED_FILE)
+  const recordDamage = async (what: string): Promise<void> => {
+    await writeAtomically(join(directory, RESTORED_FILE), `${boot}\n`)
+    isRestored = true
+    log('error', `${directory}: ${what}. This node votes again once it has copied the names from the others`)
+  }
   const damage =
     lost.map((id) => `${id}.ref is damaged, and kept as ${id}.ref.damaged`)[0] ??
     (voter === 'damaged'
       ? `${VOTER_FILE} is damaged`
       : findDamage({ names, files, manifest, isIntact }, replayed))
-  const boot = (await readCount(directory, BOOT_FILE)) + 1
-  if (damage !== undefined) {
-    await writeAtomically(join(directory, RESTORED_FILE), `${boot}\n`)
-    log(
-      'error',
-      `${directory}: ${damage}. This node votes again once it has copied the names from the others`
-    )
+  if (damage !== undefined) await recordDamage(damage)
+  const batches = typeof manifest === 'object' ? manifest.archive : 0
+  const { archive, loaded } = await openArchiveAtStart(directory, { names, batches, recordDamage })
+  const tidy = async () => {
+    await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
+    for (const id of lost) {
+      await renameWithRetry(join(directory, `${id}.ref`), join(directory, `${id}.ref.damaged`))
+      files.delete(id)
+    }
+    const write = createRefFileWriter(directory, files, archive.batches)
+    // Either may be ahead: a file also has unlogged state, or was written by a version without the log.
+    const merged = new Map<string, Uint8Array>()
+    for (const [id, bytes] of replayed.states) {
+      const stored = files.get(id)
+      if (stored !== undefined && Buffer.compare(stored, bytes) === 0) continue
+      merged.set(id, stored === undefined ? bytes : joinStates(stored, bytes, { network, crypto }))
+    }
+    if (merged.size > 0) await write(merged)
+    await write(new Map())
+    if (replayed.blocks.length + replayed.logs.length === 0) await removeJournals(directory)
+    for (const name of names) if (LEFTOVER_FILE.test(name)) await rm(join(directory, name), { force: true })
+    return { write, merged }
   }
-  await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
-  for (const id of lost) {
-    await renameWithRetry(join(directory, `${id}.ref`), join(directory, `${id}.ref.damaged`))
-    files.delete(id)
-  }
-  const write = createRefFileWriter(directory, files)
-  // Either may be ahead: a file also has unlogged state, or was written by a version without the log.
-  const merged = new Map<string, Uint8Array>()
-  for (const [id, bytes] of replayed.states) {
-    const stored = files.get(id)
-    if (stored !== undefined && Buffer.compare(stored, bytes) === 0) continue
-    merged.set(id, stored === undefined ? bytes : joinStates(stored, bytes, { network, crypto }))
-  }
-  if (merged.size > 0) await write(merged)
-  await write(new Map())
-  if (replayed.blocks.length + replayed.logs.length === 0) await removeJournals(directory)
-  for (const name of names) if (LEFTOVER_FILE.test(name)) await rm(join(directory, name), { force: true })
+  const { write, merged } = await tidy().catch(async (error: unknown) => {
+    await archive.close()
+    throw error
+  })
   const options: RefOptions = {
     network,
     boot,
     start: randomBytes(START_BYTES).toString('hex'),
     lost,
     voter: voter === 'damaged' ? undefined : voter,
-    restored: damage !== undefined || names.includes(RESTORED_FILE) ? boot : undefined,
+    restored: isRestored ? boot : undefined,
+    archive: { port: archive, loaded },
     states: [...new Map([...files, ...merged]).values()],
     areStatesVerified: true
   }
-  return { options, replayed, write }
+  return { options, replayed, write, archive }
 }
 
 interface RefDirectory {

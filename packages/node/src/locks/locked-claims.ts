@@ -3,14 +3,14 @@
  * itself (`names/claim-groups.ts`). This file adds the entries that a thief or an earlier Cairn version has
  * dropped, and has them dropped when their locks end.
  */
-import { CairnError, internalRefKind, isPeerOnline } from '@cairn/core'
+import { CairnError, internalRefKind, isPeerOnline, LISTING_KEYS } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import { LOCKED_ENTRY } from '../claims/claim-group-index.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import type { Claimer } from '../home/claim-signer.ts'
 import { type ClaimGroupsDeps, createClaimGroups, storedEntries } from '../names/claim-groups.ts'
-import { ownRefs, storedRefsOf } from '../names/own-refs.ts'
+import { ownRefs } from '../names/own-refs.ts'
 import { type OwnKeysDeps, ownKey, ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 
@@ -28,7 +28,9 @@ export function createLockedClaims(shell: LockedClaimsDeps, ownLocks: () => OwnL
   let settled = ''
   let reported: string | undefined
   return async () => {
-    const [locks, stored] = [ownLocks(), storedRefsOf(shell, ownKeyIds(shell))]
+    const locks = ownLocks()
+    const pinKeys = locks.map(({ root }) => LISTING_KEYS.named(`${root.toV1()}`))
+    const stored = await shell.refs.stored(ownKeyIds(shell), [LISTING_KEYS.names, ...pinKeys])
     const unpinned = withoutPins(locks, stored)
     const situation = [
       ...locks.map((lock) => `${lock.root} ${unpinned.includes(lock)}`),

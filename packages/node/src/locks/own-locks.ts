@@ -19,7 +19,7 @@ import type { RefRecordView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { hasCopies, type StateCopiesDeps } from '../claims/state-copies.ts'
 import type { Claimer } from '../home/claim-signer.ts'
-import { ownRefs, storedRefsOf } from '../names/own-refs.ts'
+import { ownRefs, storedStatesOf } from '../names/own-refs.ts'
 import { type OwnKeysDeps, ownKey, ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import type { LockState } from './state.ts'
@@ -38,7 +38,7 @@ export async function* lockOwnStates(shell: OwnLocksDeps, state: LockState): Asy
   const keys = ownKeyIds(shell)
   const ownChains = () => [...state.table().chains.values()].filter(({ owner }) => keys.includes(owner))
   const nowMs = Math.max(Date.now(), latestPresentMs(state.table()) ?? 0)
-  const statesOf = await statesAmong(shell, storedRefsOf(shell, keys), nowMs)
+  const statesOf = await statesAmong(shell, await storedStatesOf(shell, keys), nowMs)
   for (const backup of new Set([...statesOf.keys(), ...openChains(ownChains()).map((one) => one.backup)])) {
     const chains = () => ownChains().filter((chain) => chain.backup === backup)
     const add = async (owner: PeerId, locked: LockedState | undefined): Promise<Lock> => {

@@ -2,14 +2,14 @@
  * Final records: those that no settlement can supersede. Only they may release blocks, because a settlement
  * would need the blocks that any other record had released.
  */
-import { CairnError, isFinal, type RefEntry, type RefRecord } from '@cairn/core'
+import { CairnError, isFinal, type RefEntry, type RefRecord, storedRef } from '@cairn/core'
 import type { FinalRecords } from '../shell/names.ts'
 import { readLatest } from './ref-reads.ts'
 import { ask, type RefsState } from './ref-state.ts'
 
 /** See `NodeRefs.finalRecord`. */
 export async function finalRecord(state: RefsState, record: RefRecord): Promise<RefRecord | undefined> {
-  const best = state.shell.core.refs.table.stored.get(record.id)?.entry.best
+  const best = storedRef(state.shell.core.refs.table, record.id)?.entry.best
   if (best?.record.hash === record.hash && isFinal(best)) return record
   try {
     return await readLatest(state, record, (entry) => entry.best?.record)

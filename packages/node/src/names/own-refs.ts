@@ -3,7 +3,7 @@
  * stranger can create any name or label, so only the signer tells whose a ref is.
  */
 import type { PeerId, RefRecord } from '@cairn/core'
-import { hasOneOwner } from '@cairn/core'
+import { hasOneOwner, LISTING_KEYS } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
 import { readKeyNames } from '../home/key-names.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -26,16 +26,12 @@ export async function ownRefs(shell: OwnRefsDeps, siblings: Signers): Promise<Re
   return (await Promise.all(ownersOfUser(shell, siblings).map((owner) => shell.refs.list(owner)))).flat()
 }
 
-/** An owner stores its own refs. A listing would ask every node of a public network. */
-export function storedRefsOf(
-  { core, refs }: Pick<Shell, 'core' | 'refs'>,
+/** The names and the backup states of these owners, which store their own refs. */
+export function storedStatesOf(
+  { refs }: Pick<Shell, 'refs'>,
   owners: readonly PeerId[]
-): RefRecordView[] {
-  return [...core.refs.table.stored.values()].flatMap(({ entry: { best } }) =>
-    best?.record.root !== undefined && owners.includes(best.record.owner)
-      ? (refs.local(best.record) ?? [])
-      : []
-  )
+): Promise<RefRecordView[]> {
+  return refs.stored(owners, [LISTING_KEYS.names, LISTING_KEYS.groupedPins])
 }
 
 /**

@@ -6,7 +6,6 @@ import {
   bestRef,
   CairnError,
   checkInternalForksRetained,
-  checkRefLimit,
   checkRefName,
   DIRECTORY_NAME,
   type Draft,
@@ -28,6 +27,7 @@ import {
   recreatedBody,
   refFailure,
   refId,
+  refusalOf,
   signRef,
   withoutLastWrite,
   withRootTimes
@@ -295,7 +295,8 @@ export async function claimAndPropose(
   replicaChange?: ReplicaChange
 ): Promise<ActionOf<'ref-updated'>> {
   const { shell } = state
-  checkRefLimit(shell.core.refs.table, record.id)
+  const refusal = refusalOf(shell.core.refs.table, record)
+  if (refusal !== undefined) throw refusal
   const best = bestRef(shell.core.refs, record.id)
   const last = replicaChange === undefined ? best : await replicaChange.onProposal(record, best)
   await shell.claims.claimProposal(record, last, added)

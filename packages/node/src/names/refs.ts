@@ -5,6 +5,7 @@
 import { systemRuntime } from '@cairn/blocks'
 import {
   bestRef,
+  CairnError,
   createCommitPauses,
   distancesOf,
   type RefAction,
@@ -20,6 +21,8 @@ import { explainingExclusion } from '../shell/exclusion.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { ClaimsAction, NodeRefs } from '../shell/names.ts'
 import type { RefName } from '../shell/reads.ts'
+import { createArchiveSync } from './archive-sync.ts'
+import { createArchiveWaking } from './archive-waking.ts'
 import { servePauses } from './commit-pauses.ts'
 import { finalEntry, finalRecord, finalRecords, isAbsent } from './final-records.ts'
 import { fenceUpload, raiseHorizon } from './horizon.ts'
@@ -30,7 +33,7 @@ import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, type RefsComponents, type RefsState } from './ref-state.ts'
 import { draftOf, proposeRef, renewRef, setRef } from './ref-updates.ts'
 import { changeOf, draftView, recordView } from './ref-views.ts'
-import { selectRefs } from './selection.ts'
+import { selectRecords, selectRefs } from './selection.ts'
 
 /**
  * Interval between scans, ms. A scan gives the core the wall clock and the free space, and looks for claims
@@ -69,7 +72,8 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
     async list(owner, { latest = false, keys } = {}) {
       if (keys !== undefined && !latest) return (await selectRefs(state, [owner], { keys })).refs
       // For `latest`, a removal names the voters that may have created the name again.
-      const list = () => ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly: !latest })
+      const list = () =>
+        ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly: !latest, withoutPins: latest })
       if (!latest) return namesIn(shell, await list())
       return await latestNames({ ...shell, refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
@@ -84,6 +88,14 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
       }
       return listFolded(state, list, ({ records }) => records)
     },
+    recordPage: (owner, selection) => selectRecords(state, owner, selection),
+    async stored(owners, keys) {
+      return (await selectRefs(state, owners, { keys }, { isLocal: true })).refs
+    },
+    async shareArchive(peers) {
+      await files.checkpoint()
+      for (const peer of peers) await sync.compareWith(peer)
+    },
     local(ref) {
       const record = bestRef(shell.core.refs, refId(ref, shell.crypto.sha256))
       if (record !== undefined && !views.has(record)) views.set(record, recordView(shell, record))
@@ -97,7 +109,10 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
         else shell.log('info', 'this node has caught up on the names, and votes again')
       }
       if (action.type === 'renew-ref') background(shell, renew(action))
-      else perform(state, action)
+      else if (action.type === 'tend-archive') {
+        waking.tend(action.view)
+        sync.tend()
+      } else perform(state, action)
     },
     finalEntry: (id) => finalEntry(state, id, true),
     isAbsent: (id) => isAbsent(state, id),
@@ -113,7 +128,9 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
     },
     close(error) {
       clearInterval(timer)
-      for (const { id, bytes } of unkeptRefs(shell.core.refs)) files.persistSoon(id, bytes)
+      waking.stop()
+      sync.stop()
+      for (const write of unkeptRefs(shell.core.refs)) files.persistSoon(write.id, write.bytes, write)
       background(state.shell, files.close())
       for (const { reject } of state.waiting.values()) reject(error)
       state.waiting.clear()
@@ -121,18 +138,26 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
   }
   const refs = explainingExclusion(plain, shell)
   const state: RefsState = { shell: { ...shell, refs }, files, waiting: new Map(), nextRequest: 1 }
+  const waking = createArchiveWaking(shell, files.archive)
+  const sync = createArchiveSync(state)
+  files.onArchived((token) => shell.dispatch({ type: 'ref-archived', token }))
+  files.archive.onDamage(async (id) => {
+    shell.log('error', `the stored state of the pin or removed name ${id} is damaged`)
+    shell.dispatch({ type: 'ref-archive-damaged' })
+    await shell.eventsProcessed()
+  })
   return refs
 }
 
 function perform(
   state: RefsState,
-  action: Exclude<RefAction, { type: 'send' | 'renew-ref' } | ClaimsAction>
+  action: Exclude<RefAction, { type: 'send' | 'renew-ref' | 'tend-archive' } | ClaimsAction>
 ): void {
   const { files, waiting } = state
   switch (action.type) {
     case 'persist-ref':
       if (action.awaited) background(state.shell, confirm(state, action.token, persist(files, action)))
-      else files.persistSoon(action.id, action.bytes)
+      else files.persistSoon(action.id, action.bytes, action)
       return
     case 'drop-ref':
       background(state.shell, files.drop(action.id))
@@ -144,15 +169,39 @@ function perform(
       state.shell.claims.observe(action.record)
       state.shell.events.emit({ type: 'ref', ...changeOf(action), atMs: Date.now() })
       return
-    default:
-      waiting.get(action.request)?.resolve(action)
+    case 'scan-archive':
+      background(state.shell, scanArchive(state, action))
+      return
+    default: {
+      const failure = failureOf(files, action)
+      if (failure === undefined) waiting.get(action.request)?.resolve(action)
+      else waiting.get(action.request)?.reject(unreadable(failure))
       waiting.delete(action.request)
+    }
   }
 }
 
-async function persist(files: RefFiles, { id, bytes, barrier }: ActionOf<'persist-ref'>): Promise<void> {
-  if (barrier === true) await files.flush()
-  await files.persist(id, bytes)
+async function scanArchive({ shell, files }: RefsState, { token, query }: ActionOf<'scan-archive'>) {
+  const result = await files.archive.scan(query).catch((error) => ({ failure: asCairnError(error).message }))
+  shell.dispatch({ type: 'ref-archive-scanned', token, result })
+}
+
+/** A ref that is not found while the archive cannot be read may still exist. */
+function failureOf({ archive }: RefFiles, answer: RefAction): string | undefined {
+  if (answer.type === 'refs-unlisted') return answer.failure
+  const isNotFound = answer.type === 'ref-read-finished' && answer.entry.best === undefined
+  return isNotFound && !archive.isAvailable() ? 'its table is being reopened' : undefined
+}
+
+function unreadable(failure: string): CairnError {
+  return new CairnError('BUSY', `this node cannot read its pins now: ${failure}`, {
+    hint: 'try again, or use another node'
+  })
+}
+
+async function persist(files: RefFiles, write: ActionOf<'persist-ref'>): Promise<void> {
+  if (write.barrier === true) await files.flush()
+  await files.persist(write.id, write.bytes, write)
 }
 
 /** Reports the end of a write to the core, if it has asked for that with a token. */

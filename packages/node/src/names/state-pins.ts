@@ -30,7 +30,7 @@ import { pinOf } from '../claims/pin-record.ts'
 import { rootsOfView } from '../claims/trees.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
-import { storedRefsOf } from './own-refs.ts'
+import { storedStatesOf } from './own-refs.ts'
 import type { LocatedPin } from './pin-lookup.ts'
 import { change, leaveGroup, type PinsState } from './pin-updates.ts'
 
@@ -183,7 +183,7 @@ export function createStateReview(
  * left.
  */
 async function removeUnusedGroups(sibling: PinsState): Promise<void> {
-  const refs = storedRefsOf(sibling.shell, [sibling.shell.claimer.id])
+  const refs = await storedStatesOf(sibling.shell, [sibling.shell.claimer.id])
   const used = new Set(refs.map(groupOfPin))
   for (const { name } of refs)
     if (internalRefKind(name) === 'claim-group' && !used.has(name)) await leaveGroup(sibling, name)
@@ -193,7 +193,7 @@ async function review(state: PinsState): Promise<void> {
   const { shell } = state
   const all = shell.claimer.shared
     ? await listRefs(shell, REVIEWED_KEYS)
-    : storedRefsOf(shell, [shell.claimer.id])
+    : await shell.refs.stored([shell.claimer.id], REVIEWED_KEYS)
   const refs = all.filter(({ owner }) => owner === shell.claimer.id)
   const attempt = (what: string, work: Promise<void>) =>
     work.catch((error: unknown) => {

@@ -74,6 +74,14 @@ export interface FinalRecords {
   readonly forks: readonly RefRecord[]
 }
 
+export interface RecordPage {
+  readonly records: RefRecord[]
+  /** The nodes that have listed their part of it. */
+  readonly responders: PeerId[]
+  /** The cursor of the next page, if there may be one. */
+  readonly next: string | undefined
+}
+
 export type ClaimsAction = Extract<RefAction, { type: 'collect-ref' | 'claim-forks' }>
 
 export interface NodeRefs {
@@ -115,7 +123,13 @@ export interface NodeRefs {
     owner?: PeerId,
     options?: { currentOnly?: boolean }
   ): Promise<{ records: RefRecord[]; responders: PeerId[] }>
-  /** The latest committed record in this node's memory. */
+  /** A page of records, which may be removals. One of those may have been followed by a later record. */
+  recordPage(owner: PeerId | undefined, selection: RefSelection): Promise<RecordPage>
+  /** The current refs with any of these keys that this node stores itself. No other node is asked. */
+  stored(owners: readonly PeerId[], keys: readonly string[]): Promise<RefRecordView[]>
+  /** Resolves once these nodes have the pins and removed names that they share with this one. */
+  shareArchive(peers: readonly PeerId[]): Promise<void>
+  /** The latest committed record that this node knows. */
   local(ref: RefName): RefRecordView | undefined
   /** Writes a record with the same value and the next configuration of voters. */
   reconfigure(ref: RefName): Promise<unknown>

@@ -39,7 +39,7 @@ import { createDisk, listSlot, SYNC_MS } from './disk.ts'
 import { performExpiry, proofBy } from './lease-expiry.ts'
 import { createMirrorWorld, performMirror } from './mirrors.ts'
 import { checkPath, closeIfSevered, improvePath } from './paths.ts'
-import { createRefWorld, performRef, refsOf } from './refs.ts'
+import { createRefWorld, performRef, refsOf, withoutArchive } from './refs.ts'
 import { addressOf, reach, reserve } from './routers.ts'
 import {
   type Cluster,
@@ -338,6 +338,10 @@ const ACTS: Acts = {
   'ref-drafted': performRef,
   'ref-updated': performRef,
   'refs-listed': performRef,
+  'refs-unlisted': withoutArchive,
+  'refs-merged': withoutArchive,
+  'scan-archive': withoutArchive,
+  'tend-archive': withoutArchive,
   'ref-changed': performRef,
   'renew-ref': performRef,
   'collect-ref': performRef,

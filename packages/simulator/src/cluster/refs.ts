@@ -61,7 +61,13 @@ export function refsOf(world: RefWorld, node: number): RefOptions {
   }
 }
 
-type Performed = Exclude<RefAction, { type: 'send' }>
+type ArchiveAction = RefAction & { type: 'refs-unlisted' | 'refs-merged' | 'scan-archive' | 'tend-archive' }
+type Performed = Exclude<RefAction, { type: 'send' | ArchiveAction['type'] }>
+
+/** These nodes keep all refs in memory. The simulation of the shipped node covers the archive. */
+export function withoutArchive(_cluster: Cluster, node: number, { type }: ArchiveAction): never {
+  throw new RangeError(`node ${node} has no archive, but its core has requested ${type}`)
+}
 
 export function performRef(cluster: Cluster, node: number, action: Performed): void {
   const { disks, requests } = cluster.refs

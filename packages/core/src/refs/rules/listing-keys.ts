@@ -3,7 +3,7 @@
  * derives the same keys from a record, so they are part of the wire format. A key may select more records
  * than its caller wants, but never fewer.
  */
-import { decodePin } from './meaning.ts'
+import { decodePin, recordType } from './meaning.ts'
 import { metadataByKey, textOf } from './metadata.ts'
 import { groupOfPin } from './pin-claims.ts'
 import { HIDDEN_PREFIX, normalTitle, type PinQuery, QUERY_TITLES_MAX, versionedName } from './pin-query.ts'
@@ -19,9 +19,11 @@ const keyOf = (kind: string, value: string): string =>
   [...`${kind}:${value}`].slice(0, KEY_CHARS_MAX).join('')
 
 export const LISTING_KEYS = {
-  /** Every record that is not a pin. */
+  /** Every current record that is not a pin. */
   names: 'names',
   pins: 'pins',
+  removedNames: 'removed-names',
+  removedPins: 'removed-pins',
   automaticPins: 'automatic',
   encryptedPins: 'encrypted',
   /** The members of all claim groups. */
@@ -34,10 +36,10 @@ export const LISTING_KEYS = {
   membersOf: (group: string) => keyOf('group', group)
 } as const
 
-/** A removed ref has none. */
 export function listingKeysOf(record: RefRecord): string[] {
   const { name, root, metadata } = record
-  if (root === undefined) return []
+  if (root === undefined)
+    return [recordType(record) === 'pin' ? LISTING_KEYS.removedPins : LISTING_KEYS.removedNames]
   const keys = [LISTING_KEYS.named(name)]
   if (textOf(metadata, 'damage') !== undefined) keys.push(LISTING_KEYS.damaged)
   const pin = decodePin(record)

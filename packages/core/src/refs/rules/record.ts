@@ -96,6 +96,12 @@ export interface RefRecord extends RefBody {
   readonly bytes: Uint8Array
 }
 
+/** The fields that decide whether a ref needs other voters. */
+export type RefOutline = Pick<
+  RefRecord,
+  'id' | 'owner' | 'name' | 'root' | 'replicas' | 'lifetimeMs' | 'electorate' | 'metadata'
+>
+
 /** The record fields that are displayed unchanged. The form of roots and node names depends on the caller. */
 export interface RefTerms {
   owner: PeerId
