@@ -82,7 +82,7 @@ function replayCommand({ seed, steps }: Plan, mutant: string | undefined): strin
 async function shrunkReport(
   plan: Plan,
   failure: Failure,
-  program: Program,
+  program: Program | undefined,
   options: Options
 ): Promise<string> {
   let { report } = failure
@@ -104,7 +104,7 @@ async function shrunkReport(
 
 /** Resolves to true if all seeds pass. */
 async function playSeeds(options: Options): Promise<boolean> {
-  const program = await compile(options.mutant === undefined ? [] : editsOf(MUTANTS[options.mutant]!))
+  const program = options.mutant === undefined ? undefined : await compile(editsOf(MUTANTS[options.mutant]!))
   const failed = new Map<number, Severity>()
   for (const plan of plansOf(options)) {
     const failure = await play(plan, program)

@@ -11,6 +11,7 @@ import { type Run, runningFrom, startRun } from './run.ts'
 import { settle, untilReplicated } from './settle.ts'
 import { playFriendWork } from './shared-content.ts'
 import { checkSleepAfter, isHarmless } from './sleep-checks.ts'
+import { programOfSeed } from './small-limits.ts'
 import { FOLDERS, KEYS, type Plan, type Step, type Work } from './steps.ts'
 import { strikeLater } from './strikes.ts'
 import { traitsOf } from './traits.ts'
@@ -104,10 +105,14 @@ async function playAndDiagnose(sim: Simulation, plan: Plan): Promise<void> {
   }
 }
 
-/** Resolves to undefined if every check passes. @param program by default the shipped one */
+/** Resolves to undefined if every check passes. @param program by default that of the seed */
 export async function play(plan: Plan, program?: Program): Promise<Failure | undefined> {
   try {
-    await simulate(plan.seed, (sim) => playAndDiagnose(sim, plan), program)
+    await simulate(
+      plan.seed,
+      (sim) => playAndDiagnose(sim, plan),
+      program ?? (await programOfSeed(plan.seed))
+    )
     return undefined
   } catch (error) {
     if (!(error instanceof SimulationFailure)) throw error
