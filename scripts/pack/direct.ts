@@ -42,12 +42,13 @@ const valuesIn = (list: string): string[] =>
 function sourcesOf(index: string): ReadonlyMap<string, string> {
   const sources = new Map<string, string>()
   const text = readFileSync(index, 'utf8')
-  for (const [, list = '', path = ''] of text.matchAll(NAMED))
-    for (const name of valuesIn(list)) sources.set(name, path)
   for (const [, path = ''] of text.matchAll(ALL)) {
     const file = readFileSync(join(dirname(index), path), 'utf8')
     for (const [, name = ''] of file.matchAll(DECLARED)) sources.set(name, path)
   }
+  // As in the language, a named export hides that of an `export *`.
+  for (const [, list = '', path = ''] of text.matchAll(NAMED))
+    for (const name of valuesIn(list)) sources.set(name, path)
   return sources
 }
 
