@@ -18,6 +18,7 @@ import {
   sleepingStoringMembers
 } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
+import { asCairnError } from '../base/errors.ts'
 import { knowsAllPeers } from '../health/all-peers.ts'
 import { promotedNames } from '../health/duplicate-names.ts'
 import { titleOf } from '../health/name-status.ts'
@@ -108,8 +109,7 @@ async function awaitHandover(
     onProgress?.(left)
     if (verdict === 'go' && (await othersStay(shell))) {
       await replaceAsVoter(shell, signal)
-      // Pins have no quorum that would vouch for their copies.
-      return await shell.refs.shareArchive(knowsAllPeers(shell) ? archivePeers(shell.core) : [])
+      return await handOverPins(shell, signal)
     }
     if (left.blocks < fewestBlocks) {
       fewestBlocks = left.blocks
@@ -117,6 +117,21 @@ async function awaitHandover(
     } else if (performance.now() - progressMs > stallMs) throw stalled(left.blocks)
     await wait(POLL_MS, undefined, signal === undefined ? {} : { signal }).catch((error: unknown) => {
       throw signal?.aborted ? signal.reason : error
+    })
+  }
+}
+
+/** Pins have no quorum that would vouch for their copies, so each online node must have its share. */
+async function handOverPins(shell: DecommissionDeps, signal: AbortSignal | undefined): Promise<void> {
+  for (const peer of knowsAllPeers(shell) ? archivePeers(shell.core) : []) {
+    signal?.throwIfAborted()
+    await shell.refs.shareArchive(peer).catch((cause: unknown) => {
+      const what = `its pins could not be compared with those of ${shell.nameOf(peer)}`
+      throw new CairnError(
+        'TOO_FEW_REPLICAS',
+        `${shell.nameOf(shell.id)} can't leave, because ${what}: ${asCairnError(cause).message}`,
+        { cause, hint: 'try again, or rely on the copies that the others have: cairn leave --force' }
+      )
     })
   }
 }

@@ -61,7 +61,7 @@ interface PeerState {
 export interface ArchiveSync {
   /** Starts the comparisons that are due. */
   tend(): void
-  /** Compares until nothing more is repaired. @throws CairnError UNREACHABLE */
+  /** Makes one comparison at once. @throws CairnError UNREACHABLE */
   compareWith(peer: PeerId): Promise<void>
   stop(): void
 }
@@ -123,9 +123,7 @@ export function createArchiveSync(state: RefsState): ArchiveSync {
           isRunning = false
         })
     },
-    async compareWith(peer) {
-      while ((await compare(state, peer)) === 'repaired') await files.checkpoint()
-    },
+    compareWith: async (peer) => void (await compare(state, peer)),
     stop() {
       isStopped = true
     }

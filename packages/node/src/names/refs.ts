@@ -14,7 +14,7 @@ import {
   unkeptRefs
 } from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
-import { asCairnError } from '../base/errors.ts'
+import { asCairnError, attempt } from '../base/errors.ts'
 import type { RefFiles } from '../home/ref-files.ts'
 import { background } from '../shell/background.ts'
 import { explainingExclusion } from '../shell/exclusion.ts'
@@ -92,9 +92,10 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
     async stored(owners, keys) {
       return (await selectRefs(state, owners, { keys }, { isLocal: true })).refs
     },
-    async shareArchive(peers) {
-      await files.checkpoint()
-      for (const peer of peers) await sync.compareWith(peer)
+    async shareArchive(peer) {
+      // A node with a failed disk must be able to leave. It has sent its latest records to their voters.
+      await attempt(shell, 'the latest pins are left out of the handover', files.checkpoint)
+      await sync.compareWith(peer)
     },
     local(ref) {
       const record = bestRef(shell.core.refs, refId(ref, shell.crypto.sha256))

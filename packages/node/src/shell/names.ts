@@ -127,8 +127,8 @@ export interface NodeRefs {
   recordPage(owner: PeerId | undefined, selection: RefSelection): Promise<RecordPage>
   /** The current refs with any of these keys that this node stores itself. No other node is asked. */
   stored(owners: readonly PeerId[], keys: readonly string[]): Promise<RefRecordView[]>
-  /** Resolves once these nodes have the pins and removed names that they share with this one. */
-  shareArchive(peers: readonly PeerId[]): Promise<void>
+  /** Resolves once a peer has the pins and removed names that it shares with this node. */
+  shareArchive(peer: PeerId): Promise<void>
   /** The latest committed record that this node knows. */
   local(ref: RefName): RefRecordView | undefined
   /** Writes a record with the same value and the next configuration of voters. */

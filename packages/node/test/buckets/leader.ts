@@ -6,6 +6,7 @@ import {
   CairnError,
   createCommitPauses,
   createHolders,
+  createLru,
   onlineSlotLearners,
   type PeerId,
   refId
@@ -38,7 +39,12 @@ function cluster() {
     const attributes = { addresses: [], capacity: 2 ** 40, zone: undefined, name: undefined, http: undefined }
     applyMember(holders, { ...attributes, id, full: false, version: '1', incarnation: 0, state: 'alive' }, 0)
   }
-  const table = { stored: new Map(), read: new Map(), replicas: 3 } as Shell['core']['refs']['table']
+  const table = {
+    stored: new Map(),
+    read: new Map(),
+    cold: createLru({ max: 1 }),
+    replicas: 3
+  } as Shell['core']['refs']['table']
   const ids = onlineSlotLearners(table, holders, refId({ owner: 'shared' as PeerId, name: 'b' }, sha256))
   const empty = emptyBucket()
   const blocks = new Map([[`${empty.cid}`, empty.bytes]])

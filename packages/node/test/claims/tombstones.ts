@@ -37,7 +37,10 @@ function shellOf(
     { ...attributes, id: ME, full: false, version: '0', incarnation: 0, state: 'alive' },
     0
   )
-  const refs = { roster: { nodes: new Map([[ME, {}]]) }, table: { stored: new Map(), read: new Map() } }
+  const refs = {
+    roster: { nodes: new Map([[ME, {}]]) },
+    table: { stored: new Map(), read: new Map(), cold: new Map() }
+  }
   const sha256 = () => new Uint8Array(32)
   const claimant = claimantOf({ kind: 'ref', owner: ME, id: REF }, sha256)
   return {
