@@ -111,6 +111,8 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'backup/schedules/scheduled-run.ts',
     'backup/schedules/scheduler.ts',
     'node/claims/checked-names.ts',
+    'node/blocks/pooling.ts',
+    'node/fsck/pool-schedule.ts',
     'node/fsck/sweep-schedule.ts',
     'node/sleep/presence-file.ts',
     'node/sleep/publisher.ts',

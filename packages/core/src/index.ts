@@ -121,6 +121,7 @@ export * from './claims/claim.ts'
 export * from './claims/fingerprint.ts'
 export { INLINE_HANDOFF_MS, type LoggedBlock } from './claims/logged-block.ts'
 export { deriveOmittedHashes, omitDerivableHashes } from './claims/multiproof.ts'
+export * from './claims/pool.ts'
 export * from './claims/range-sums.ts'
 export * from './claims/receipt.ts'
 export * from './claims/unsigned.ts'
@@ -155,6 +156,7 @@ export {
 } from './gc/fsck.ts'
 export { createKeyFilter, type KeyFilter } from './gc/key-filter.ts'
 export {
+  isLeakable,
   isReleasable,
   isSweepDue,
   LEAKS_MAX,
@@ -182,6 +184,7 @@ export {
   verdictOf,
   withhold
 } from './gc/mark.ts'
+export { isUncrowded, mayRelyOnPool, nominatedSequence } from './gc/pool-review.ts'
 export { describeRetention, type Retention, treesOfRecord } from './gc/retention.ts'
 export type { TombstonedCopy } from './gc/tombstones.ts'
 export type { Copy } from './gc/trim.ts'

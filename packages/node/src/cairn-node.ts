@@ -14,6 +14,7 @@ import { setCompression, setMinCopies } from './admin/network-settings.ts'
 import type { CairnNode, LeaveOptions } from './api/node.ts'
 import { VERSION } from './base/version.ts'
 import { serveAttendance } from './blocks/attendance.ts'
+import { serveCrowdReports } from './blocks/crowd-reports.ts'
 import { serveDeleteReserve } from './blocks/delete-reserve.ts'
 import { serveDownloadHolds } from './blocks/download-holds.ts'
 import { serveReplicaLookup } from './blocks/replica-lookup.ts'
@@ -22,6 +23,7 @@ import { createBuckets } from './buckets/buckets.ts'
 import { startCredentialCopy } from './buckets/credential-copy.ts'
 import { countBlockCopies } from './claims/block-copies.ts'
 import { createFiles } from './files/files.ts'
+import { startPoolReviews } from './fsck/pool-schedule.ts'
 import { serveFsck } from './fsck/rpc.ts'
 import { startSweeps } from './fsck/sweep-schedule.ts'
 import { checkup } from './health/checkup.ts'
@@ -65,11 +67,13 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
   const ownNames = withSiblingNames(shell, siblings)
   pins.start()
   serveAttendance(shell)
+  serveCrowdReports(shell)
   serveDeleteReserve(shell)
   serveDownloadHolds(shell)
   serveFsck(shell)
   serveReplicaLookup(shell)
   void closed.then(startSweeps(shell))
+  void closed.then(startPoolReviews(shell))
   void closed.then(pins.stop)
   const [files, sealer] = [createFiles(shell), networkSealer(shell)]
   const { buckets, foldAll } = createBuckets({ ...shell, refs: ownNames }, shell.claims.uploads.clients)

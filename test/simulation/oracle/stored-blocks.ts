@@ -109,6 +109,12 @@ function withoutDeleted<T extends { key: string; position: number }>(items: T[],
   return items.filter(({ key, position }) => position >= (deletedBefore.get(key) ?? 0))
 }
 
+/** A pooled claim is an upload's, whose own claims have the sequence 1. */
+export function hasPooledClaims(disk: Disk): boolean {
+  const claims = [...liveClaims(disk).values()].flat()
+  return claims.some(({ claimant, sequence }) => claimant.startsWith('01') && sequence > 1n)
+}
+
 /** The content of all segments, which also changes when only a claim is stored. */
 export function segmentBytes(disk: Disk): Buffer {
   return Buffer.concat(filesIn(disk, 'store', '.car').map(([, inode]) => contentOf(inode)))

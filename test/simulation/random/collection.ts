@@ -1,8 +1,9 @@
 /** The last checks of a random run: what is retained survives a collection, and what is removed is freed. */
 import type { FsckReport } from '@cairn/blocks'
+import { hasPooledClaims } from '../oracle/stored-blocks.ts'
 import { Violation } from '../oracle/violation.ts'
 import type { Host } from '../scenario/host.ts'
-import { outlastLeases } from '../scenario/network.ts'
+import { outlastLeases, REVIEW_PAUSE_MS, untilNextPoolReview } from '../scenario/network.ts'
 import { DAY } from '../scenario/simulate.ts'
 import { removeEverything } from './removal.ts'
 import { checkRetained } from './retention.ts'
@@ -32,6 +33,13 @@ async function checkClaims(host: Host): Promise<void> {
   if (exit !== 0) throw new Violation('fsck is clean', `${stdout}\n${stderr}`)
 }
 
+/** The review that is running may have begun before the last removal. */
+async function outlastReviews({ sim }: Run): Promise<void> {
+  sim.jump(REVIEW_PAUSE_MS)
+  await sim.sleep(CATCH_UP_MS)
+  await untilNextPoolReview(sim)
+}
+
 export async function checkCollection(run: Run): Promise<void> {
   const { sim, oracle, network, mayLeakClaims } = run
   const host = run.roles[1]!.host
@@ -47,6 +55,8 @@ export async function checkCollection(run: Run): Promise<void> {
     if (network.kind === 'public' && LEASE_ROUNDS.includes(round)) await outlastLeases(sim)
     if (days > 0) sim.jump(days * DAY)
     await sim.sleep(CATCH_UP_MS)
+    if (days > 0 && membersOf(run).some(({ machine }) => hasPooledClaims(machine.disk)))
+      await outlastReviews(run)
     for (const one of membersOf(run)) await one.cairn('gc --now')
   }
   if (hasFsck) await checkClaims(host)

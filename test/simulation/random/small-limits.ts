@@ -2,7 +2,8 @@
 import { compile, type Edit, type Program } from '../machine/bundle.ts'
 
 const SMALL_LIMITS: readonly Edit[] = [
-  { file: 'core/src/base/config.ts', find: 'refCacheMax: 2_048', put: 'refCacheMax: 0' }
+  { file: 'core/src/base/config.ts', find: 'refCacheMax: 2_048', put: 'refCacheMax: 0' },
+  { file: 'core/src/base/config.ts', find: 'crowdedClaims: 256', put: 'crowdedClaims: 2' }
 ]
 
 let compiled: Promise<Program> | undefined

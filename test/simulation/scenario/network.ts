@@ -123,3 +123,13 @@ export async function untilNextSweep(sim: Simulation): Promise<void> {
   sim.jump(7 * DAY + HOUR)
   await sim.sleep(15 * SECOND)
 }
+
+/** Outlasts the pause between the two halves of a review of pooled claims. */
+export const REVIEW_PAUSE_MS = 11 * MINUTE
+
+/** Lets a week pass, after which the nodes review their pooled claims. */
+export async function untilNextPoolReview(sim: Simulation): Promise<void> {
+  await untilNextSweep(sim)
+  sim.jump(REVIEW_PAUSE_MS)
+  await sim.sleep(15 * SECOND)
+}

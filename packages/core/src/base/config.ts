@@ -92,6 +92,8 @@ export const DATA_DEFAULTS = {
   keepEndedMs: 8 * 24 * 3_600_000,
   /** Interval between a node's sweeps for leaked claims (`gc/leaks.ts`). */
   checkClaimsMs: 7 * 24 * 3_600_000,
+  /** Claims and tombstones on a block from which further pins share one claim (`claims/pool.ts`). */
+  crowdedClaims: 256,
   /** Recent or expiring pins and removed names that stay in memory, at about 10 KiB each. */
   refCacheMax: 2_048
 }

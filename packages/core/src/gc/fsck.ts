@@ -5,10 +5,12 @@
 import type { PeerId } from '../base/block.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { claimantOf, type Register } from '../claims/claim.ts'
+import { poolClaimant } from '../claims/pool.ts'
 import { claimGroupOf } from '../refs/rules/claim-groups.ts'
 import { collectionHorizon } from '../refs/rules/horizon.ts'
 import { adoptedUploads } from '../refs/rules/pin-claims.ts'
 import { type RefRecord, refId } from '../refs/rules/record.ts'
+import { mayRelyOnPool } from './pool-review.ts'
 
 /** The tree in which a name reaches a block: its current root, an earlier root, or the root of a fork. */
 export const REACHES = ['current', 'earlier', 'fork'] as const
@@ -46,8 +48,11 @@ export function claimantsOfName(record: RefRecord, owner: PeerId, sha256: Crypto
   const ofGroups = uploads
     .flatMap((id) => claimGroupOf(id) ?? [])
     .map((name) => claimantOf({ kind: 'ref', owner, id: refId({ owner, name }, sha256) }, sha256))
+  const pool = mayRelyOnPool(record, owner)
+    ? [poolClaimant({ owner, replicas: record.replicas }, sha256)]
+    : []
   return {
-    protecting: [...(hasOwnClaims ? [own] : []), ...ofUploads(uploads), ...ofGroups],
+    protecting: [...pool, ...(hasOwnClaims ? [own] : []), ...ofUploads(uploads), ...ofGroups],
     all: [own, ...ofUploads([...uploads, ...past])],
     sequence: collectionHorizon(record)
   }

@@ -7,7 +7,8 @@
  * of a later update.
  */
 import type { BlockKey } from '../base/block.ts'
-import type { Change } from '../claims/claim.ts'
+import { type Change, isMirrorClaim, type Register } from '../claims/claim.ts'
+import { isPooledClaim } from '../claims/pool.ts'
 import type { TreeClaims } from '../refs/rules/claims.ts'
 import { collectionHorizon } from '../refs/rules/horizon.ts'
 import { adoptedUploads, UPLOAD_TOMBSTONE_SEQUENCE } from '../refs/rules/pin-claims.ts'
@@ -36,6 +37,11 @@ export interface SweepHistory {
   readonly dueMs: number
   /** The claimants with claims on unreached blocks, each with the highest sequence among those. */
   readonly suspects: ReadonlyMap<string, number>
+}
+
+/** Mirrors end their own claims, and the review of `pool-review.ts` ends the pooled ones. */
+export function isLeakable(claim: Register): boolean {
+  return claim.live && !isMirrorClaim(claim) && !isPooledClaim(claim)
 }
 
 /**
@@ -95,7 +101,11 @@ export function leakTombstones({ claim, keys }: Leak, { record, trees }: Retenti
 }
 
 /** A clock that has been set back must not postpone the sweep. */
-export function isSweepDue({ dueMs }: SweepHistory, nowMs: number, intervalMs: number): boolean {
+export function isSweepDue(
+  { dueMs }: Pick<SweepHistory, 'dueMs'>,
+  nowMs: number,
+  intervalMs: number
+): boolean {
   return nowMs >= dueMs || dueMs - nowMs > intervalMs
 }
 

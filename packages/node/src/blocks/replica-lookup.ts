@@ -29,7 +29,7 @@ import { type ClaimedCopiesDeps, claimedCopies } from './claimed-copies.ts'
 
 export type ReplicaLookupDeps = QueryDeps & ClaimedCopiesDeps
 
-/** A pin has the most, with seven uploads. Its own claimant, which comes first, is then left out. */
+/** A pin has the most, with seven uploads. Its pool and its own claimant, which come first, are left out. */
 const CLAIMANTS_MAX = 7
 const CLAIMANT_CHARS = 66
 const REPLICA_STATES = ['absent', 'unclaimed', 'claimed'] as const

@@ -30,15 +30,17 @@ import type { Answer } from '../net/bulk-server.ts'
 import type { Runtime } from '../shell/runtime.ts'
 import type { Sleepers } from '../shell/sleep.ts'
 import type { Clocks } from '../shell/surroundings.ts'
-import type { Claimant, Pending, Uploads } from '../shell/uploads.ts'
+import type { Claimant, CrowdedBlocks, Pending, Uploads } from '../shell/uploads.ts'
 import { makeClaims } from './claim-versions.ts'
 import { createUploadCompressor, type UploadCompressor } from './compression.ts'
+import { openCrowdedBlocks } from './crowded-blocks.ts'
 import { announceReserved } from './delete-reserve.ts'
 import { minimumOf } from './min-copies.ts'
+import { type Pooling, poolingOf } from './pooling.ts'
 import { checkTombstonesStored, outcomeOf } from './put-outcome.ts'
 import { heldReceipt, receiptFor, receiptItem } from './receipts.ts'
 import { sleepingPartOf } from './sleeping-copies.ts'
-import { storeWrittenEntries } from './storing.ts'
+import { CROWDED, storeWrittenEntries } from './storing.ts'
 
 interface UploadsComponents extends Runtime {
   readonly sleepers: Sleepers
@@ -73,6 +75,8 @@ interface Put {
   users: number
   over: boolean
   onReleased: (() => void) | undefined
+  /** Learns of its crowded blocks, if its claims are an upload's. */
+  crowded: CrowdedBlocks | undefined
 }
 
 /**
@@ -89,6 +93,7 @@ interface State {
   puts: Map<number, Put>
   nextPut: number
   compress: UploadCompressor
+  crowded: CrowdedBlocks
 }
 
 /** @param listAdopted returns the ids of the uploads that pins rely on, or undefined if it cannot tell yet */
@@ -114,8 +119,10 @@ export function createUploads(
     }
   })
   const puts: State['puts'] = new Map()
-  const state: State = { shell, journal, puts, nextPut: 1, compress: createUploadCompressor() }
+  const crowded = openCrowdedBlocks(shell)
+  const state: State = { shell, journal, puts, nextPut: 1, compress: createUploadCompressor(), crowded }
   return {
+    crowded,
     journal: shared,
     async adopt(upload) {
       const startedAt = await journal.adopt(upload)
@@ -129,6 +136,8 @@ export function createUploads(
     releaseFinished: journal.releaseFinished,
     unreleased: async () =>
       (await journal.list()).map(({ upload, startedAt }) => idOf(shell, upload, startedAt)),
+    oldestStart: async () =>
+      (await journal.list()).map(({ startedAt }) => startedAt).sort((a, b) => a - b)[0],
     put: (upload, blocks, options = {}) =>
       putBlocks(state, { upload, blocks, keys: blocks.map(({ cid }) => keyOf(cid)) }, options),
     claim: (upload, keys, options) => putBlocks(state, { upload, blocks: [], keys }, options),
@@ -194,11 +203,16 @@ export function replicasOf(
 
 async function putBlocks(state: State, request: UploadRequest, options: Options): Promise<Outcome> {
   const { shell } = state
-  const { upload, keys } = request
+  const { upload } = request
   const { signal, ack = 'all', graceful = false, reserve = false } = options
   const replicas = replicasOf(shell, request, options)
-  const claim = options.claim ?? (await ownClaim(state, upload, { keys, replicas }))
-  const blocks = shell.compression.isOn() ? await state.compress(upload, request.blocks) : request.blocks
+  const { claim, startedAt } = await claimFor(state, request, { ...options, replicas })
+  const claiming = { keys: request.keys, claim, replicas, startedAt }
+  const { pooled, skipped }: Pooling = options.otherClaims?.length
+    ? {}
+    : await poolingOf(shell, state.crowded, claiming)
+  const { keys, blocks: pending } = without(request, skipped)
+  const blocks = shell.compression.isOn() ? await state.compress(upload, pending) : pending
   const claimants = [claim, ...(options.otherClaims ?? [])] as const
   const claimsOnly = {
     upload,
@@ -210,8 +224,8 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
   const sleeping = await sleepingPartOf(shell, claimsOnly, options.receipts === true ? [] : keys)
   signal?.throwIfAborted() // it may have been aborted meanwhile, before there was a listener
   shell.usable() // after the end nobody would settle the put
-  const sent = claimed(shell, { blocks, keys }, { replicas, claimants })
-  const { id, put, settled } = beginPut(state, sent, options)
+  const sent = claimed(shell, { blocks, keys }, { replicas, claimants, pooled })
+  const { id, put, settled } = beginPut(state, sent, { ...options, claim })
   const stop = (): void => {
     put.reject(signal?.reason)
     put.abort.abort(signal?.reason)
@@ -237,14 +251,22 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
   }
 }
 
-/** The upload's own claim. It is logged first, so that it can be ended after a restart. */
-async function ownClaim(
+/** The caller's claim, or else the upload's own. That is logged first, so that it can end after a restart. */
+async function claimFor(
   { shell, journal }: State,
-  upload: string,
-  { keys, replicas }: { keys: readonly BlockKey[]; replicas: number }
-): Promise<Claimant> {
+  { upload, keys }: UploadRequest,
+  { claim, replicas }: Options & { replicas: number }
+): Promise<{ claim: Claimant; startedAt?: number }> {
+  if (claim !== undefined) return { claim }
   const startedAt = await journal.record(upload, keys, replicas)
-  return { ...claimOf(shell, idOf(shell, upload, startedAt)), sequence: UPLOAD_LIVE, live: true }
+  const own = claimOf(shell, idOf(shell, upload, startedAt))
+  return { claim: { ...own, sequence: UPLOAD_LIVE, live: true }, startedAt }
+}
+
+function without(request: UploadRequest, skipped: Pooling['skipped']): UploadRequest {
+  if (skipped === undefined) return request
+  const isSent = (_: unknown, i: number) => !skipped.has(request.keys[i] as BlockKey)
+  return { ...request, keys: request.keys.filter(isSent), blocks: request.blocks.filter(isSent) }
 }
 
 function beginPut(state: State, entries: Put['entries'], { receipts, onReleased, claim, reserve }: Options) {
@@ -264,7 +286,8 @@ function beginPut(state: State, entries: Put['entries'], { receipts, onReleased,
     receipts: receipts === true ? [] : undefined,
     users: 0,
     over: false,
-    onReleased
+    onReleased,
+    crowded: claim?.kind === 'upload' ? state.crowded : undefined
   }
   const id = state.nextPut++
   state.puts.set(id, put)
@@ -343,9 +366,17 @@ function bytesOf(entries: ReadonlyMap<BlockKey, Entry>): number {
 function claimed(
   shell: UploadsComponents,
   { blocks, keys }: { blocks: readonly Pending[]; keys: readonly BlockKey[] },
-  { replicas, claimants }: { replicas: number; claimants: readonly Claimant[] }
+  {
+    replicas,
+    claimants,
+    pooled
+  }: { replicas: number; claimants: readonly Claimant[]; pooled: Pooling['pooled'] }
 ): Map<BlockKey, Sent> {
-  const made = claimants.map(({ by, ...register }) => makeClaims(shell, { ...register, replicas }, keys, by))
+  const make = ({ by, ...register }: Claimant, some: readonly BlockKey[]) =>
+    makeClaims(shell, { ...register, replicas }, some, by)
+  const made = keys.length === 0 ? [] : claimants.map((claimant) => make(claimant, keys))
+  if (pooled !== undefined)
+    for (const [key, claim] of make(pooled.claim, pooled.keys)) made[0]?.set(key, claim)
   const entries = new Map<BlockKey, Sent>()
   for (const [i, key] of keys.entries()) {
     const claims = made.map((byKey) => byKey.get(key) as HeldClaim)
@@ -358,10 +389,15 @@ function claimed(
 async function storeLocally(shell: UploadsComponents, entries: readonly Entry[], put: Put): Promise<Answer> {
   const answer = await storeWrittenEntries(shell, entries)
   shell.changed()
+  recordCrowds(put, answer)
   if (put.receipts === undefined) return answer // the put's own node needs no receipt of itself
   const items = heldItems(shell, answer, put)
   if (items.length > 0) put.receipts.push(heldReceipt(receiptFor(shell, items), items))
   return answer
+}
+
+function recordCrowds({ crowded }: Put, { items }: Answer): void {
+  crowded?.add(items.filter(({ reason }) => reason === CROWDED).map(({ key }) => key))
 }
 
 /** The blocks that an answer says are held, as a receipt names them. */
@@ -382,6 +418,7 @@ async function sendTo(
   put: Put
 ): Promise<undefined> {
   const onAnswer = (answer: Answer): void => {
+    recordCrowds(put, answer)
     const items = checkAnswer(shell, to, answer, put)
     shell.dispatch({ type: 'answered', transfer, items })
   }

@@ -3,7 +3,7 @@
  * believes a suspect. This one has the nodes finish their releases and name the claimants that they still
  * use. It then looks the claim up again, and finally reads its name again.
  */
-import { type BlockKey, CairnError, isMirrorClaim, type Retention, refId } from '@cairn/core'
+import { type BlockKey, CairnError, isLeakable, type Retention, refId } from '@cairn/core'
 import { hex } from '../blocks/tree-walk.ts'
 import { claimantsOf, mayHaveReleased, type ReadName, refreshName } from '../claims/checked-names.ts'
 import { ownKeyIds, sharesClaims } from '../shell/own-keys.ts'
@@ -66,9 +66,7 @@ async function unreachedAmong(
   blocks: readonly StoredBlock[]
 ): Promise<UnreachedClaim[]> {
   const live = blocks.flatMap(({ key, claims }) =>
-    claims
-      .filter((register) => register.live && !isMirrorClaim(register))
-      .map((register) => ({ key, register }))
+    claims.filter(isLeakable).map((register) => ({ key, register }))
   )
   const lookups = live.flatMap((claim) =>
     [...(generations.get(claim.register.claimant) ?? [])].map((generation) => {

@@ -7,7 +7,7 @@ import { keyOf } from '@cairn/blocks'
 import {
   CairnError,
   createKeyFilter,
-  isMirrorClaim,
+  isLeakable,
   type KeyFilter,
   LEAKS_MAX,
   type Retention,
@@ -112,7 +112,7 @@ async function* unreachedClaims(
     signal.throwIfAborted()
     for (const { key, claims } of heads) {
       if (reached.mayHave(key)) continue
-      for (const register of claims) if (register.live && !isMirrorClaim(register)) yield { key, register }
+      for (const register of claims) if (isLeakable(register)) yield { key, register }
     }
   }
 }

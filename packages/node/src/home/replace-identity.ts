@@ -24,7 +24,7 @@ import { isAmongFriends } from './network.ts'
 /** The entries of a data directory that hold an old key, or what was signed, voted or counted with one. */
 const RETIRED = new Set([
   ...['keys', 'siblings', 'key-names', 'refs', 'references', 'links.json', 'credential-blocks'],
-  ...['uploads', 'given-up', 'deferred-claims', 'claim-backlog', 'replica-changes', 'sweep'],
+  ...['uploads', 'given-up', 'deferred-claims', 'claim-backlog', 'replica-changes', 'sweep', 'crowded'],
   ...['inventories', 'accounts.json', 'loss-history.json', 'cache', 'tree-cache']
 ])
 /** It exists until the node has expelled that identity. */

@@ -4,6 +4,7 @@ import type { BlockKey, CairnError, Change, CoreAction } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Outcome, PutBlock, PutOptions } from '../api/node.ts'
 import type { Claimer } from '../home/claim-signer.ts'
+import type { CrowdedFile } from '../home/crowded-file.ts'
 import type { SharedJournal } from '../home/shared-journal.ts'
 
 export type Settled = CoreAction & { type: 'put-settled' }
@@ -17,7 +18,17 @@ export interface WriteMode {
   readonly minCopies?: boolean | undefined
 }
 
+/** The blocks with so many claims that further uploads share one (`core/src/claims/pool.ts`). */
+export interface CrowdedBlocks {
+  read(): Promise<Readonly<CrowdedFile>>
+  /** They are saved in the background. */
+  add(keys: readonly BlockKey[]): void
+  /** Sets the time of the next review, and forgets these blocks. */
+  recordReview(dueMs: number, uncrowded: readonly BlockKey[]): Promise<void>
+}
+
 export interface Uploads {
+  readonly crowded: CrowdedBlocks
   /** The keys that uploads have claimed, under claims of their own or for a ref. */
   readonly journal: SharedJournal
   /** Puts blocks. For those without bytes, it only claims them. */
@@ -46,6 +57,8 @@ export interface Uploads {
   releaseFinished(): Promise<void>
   /** The claim ids of the uploads that are open, or whose claims have yet to end. */
   unreleased(): Promise<string[]>
+  /** The start of the oldest of those, ms since 1970. */
+  oldestStart(): Promise<number | undefined>
   /** Finishes uploads that have been idle for this long. Returns their ids. */
   abandon(idleMs: number, options?: { skipsTimeOff: boolean }): Promise<string[]>
   send(action: CoreAction & { type: 'send-blocks' }): void

@@ -19,7 +19,7 @@ import type { Entry, KnownCopy, StoredBytes } from '../contract/store.ts'
 import { isBefore, type Position } from '../segments/record.ts'
 import { isSmallUnverified } from '../segments/verify.ts'
 
-export interface PutOp extends Pick<StoredBytes, 'uncompressedSize'> {
+export interface PutOp extends Pick<Entry, 'uncompressedSize' | 'onEarlierClaims'> {
   type: 'put'
   key: BlockKey
   bytes?: Uint8Array
@@ -37,10 +37,11 @@ export interface PutOp extends Pick<StoredBytes, 'uncompressedSize'> {
  * @param tombstonedAtS when its tombstones were first seen
  */
 export function putOp(entry: Entry, tombstonedAtS: number, absent?: Set<BlockKey>): Op {
-  const { key, bytes, uncompressedSize, claims } = entry
-  if (bytes === undefined) return { type: 'put', key, claims, tombstonedAtS, absent }
-  if (isSmallUnverified(entry)) return { type: 'put', key, bytes, claims, tombstonedAtS, unverified: true }
-  return { type: 'put', key, bytes, uncompressedSize, claims, tombstonedAtS }
+  const { key, bytes, uncompressedSize, claims, onEarlierClaims } = entry
+  if (bytes === undefined) return { type: 'put', key, claims, tombstonedAtS, absent, onEarlierClaims }
+  if (isSmallUnverified(entry))
+    return { type: 'put', key, bytes, claims, tombstonedAtS, unverified: true, onEarlierClaims }
+  return { type: 'put', key, bytes, uncompressedSize, claims, tombstonedAtS, onEarlierClaims }
 }
 
 /** Converts to the rows' timestamp format: seconds in 4 bytes, enough until 2106. */
@@ -186,6 +187,7 @@ function put(op: PutOp, row: Row | undefined): Effect | undefined {
     return undefined
   }
   const stored = row?.claims ?? []
+  if (stored.length > 0) op.onEarlierClaims?.(key, stored)
   const claims = newClaims(stored, op.claims).map((claim) => withoutPosition(claim, op.tombstonedAtS))
   // Tombstones are stored even without the block: they prevent its resurrection.
   if (row?.block === undefined && bytes === undefined && !isUnclaimed(op.claims)) notStored(key)

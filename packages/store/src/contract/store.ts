@@ -48,6 +48,8 @@ export interface Entry extends Pick<StoredBytes, 'uncompressedSize'> {
   reserve?: true
   /** Age of the tombstones among the claims, as reported by other nodes, ms. Default 0. */
   endedForMs?: number
+  /** Receives the claims that the block had before, if any. The write reads them anyway. */
+  onEarlierClaims?: ((key: BlockKey, claims: readonly Register[]) => void) | undefined
 }
 
 export type ClaimHead = Omit<HeldClaim, 'proof'>

@@ -92,7 +92,7 @@ export class Ledger {
   /** Validates a put and returns its changes, one per key. */
   plan(entries: readonly Entry[], absent?: Set<BlockKey>): Change[] {
     const plan: Change[] = []
-    for (const { key, bytes, claims, verified, endedForMs = 0 } of unite(entries)) {
+    for (const { key, bytes, claims, verified, endedForMs = 0, onEarlierClaims } of unite(entries)) {
       const held = this.#held(key)
       if (bytes !== undefined && !verified) verifyBytes(key, bytes)
       if (bytes === undefined && held === undefined && absent !== undefined) {
@@ -104,7 +104,9 @@ export class Ledger {
           hint: 'send the block together with its claims'
         })
       }
-      const merged = mergeClaims(held?.claims ?? this.#collected.get(key) ?? [], claims)
+      const earlier = held?.claims ?? this.#collected.get(key) ?? []
+      if (earlier.length > 0) onEarlierClaims?.(key, earlier)
+      const merged = mergeClaims(earlier, claims)
       if (held !== undefined && newClaims(held.claims, claims).length === 0) continue
       const change = { key, claims: merged, tombstoneAgeMs: endedForMs }
       plan.push(held === undefined && bytes !== undefined ? { ...change, bytes } : change)
