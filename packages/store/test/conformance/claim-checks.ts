@@ -1,6 +1,7 @@
 /** Store contract: claims are stored with their blocks, and each claimant's latest claim wins. */
 import assert from 'node:assert/strict'
 import type { BlockKey, HeldClaim } from '@cairn/core'
+import type { Entry } from '../../src/contract/store.ts'
 import { type Checks, failure, nowAndReopened, ONE, sampleBlock, sampleClaim, TWO } from './samples.ts'
 
 export const claimChecks: Checks = {
@@ -40,6 +41,15 @@ export const claimChecks: Checks = {
     assert.deepEqual([...absent], [other.key])
     assert.deepEqual((await store.stat(held.key))?.claims, [ONE, tombstone])
     assert.equal(await store.known(other.key), undefined)
+  },
+  'a put reports the claims that a block had before': async ({ store }) => {
+    const block = sampleBlock(1)
+    const reported: string[][] = []
+    const onEarlierClaims: Entry['onEarlierClaims'] = (key, claims) =>
+      void reported.push([key, ...claims.map(({ claimant }) => claimant)])
+    await store.put([{ ...block, claims: [ONE], onEarlierClaims }])
+    await store.put([{ key: block.key, claims: [TWO], onEarlierClaims }])
+    assert.deepEqual(reported, [[block.key, ONE.claimant]])
   },
   'if one claim of a call is rejected, none is stored': async ({ store }) => {
     const blocks = Array.from({ length: 200 }, (_, i) => sampleBlock(i + 1))
