@@ -53,6 +53,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/home/gatekeeper.ts',
     'node/home/genesis.ts',
     'node/home/loss-history.ts',
+    'node/names/archive-repair.ts',
     'node/names/archive-waking.ts',
     'node/names/fork-pins.ts',
     'node/claims/release-schedule.ts',

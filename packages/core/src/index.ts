@@ -290,6 +290,7 @@ export {
   sumOfDigest,
   totalSum
 } from './refs/archive-comparison.ts'
+export { rowOfState } from './refs/archive-damage.ts'
 export { entriesToExchange } from './refs/archive-merge.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
@@ -299,7 +300,7 @@ export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export type { RefSelection } from './refs/listing.ts'
-export { checkRefState, joinStates, recordsInState } from './refs/local-ref.ts'
+export { checkRefState, joinStates, type Reading, recordsInState } from './refs/local-ref.ts'
 export { REF_PAGE } from './refs/messages.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'
@@ -525,6 +526,7 @@ export {
   tableWarning
 } from './refs/table.ts'
 export { unfinishedPin } from './refs/unfinished-pins.ts'
+export { latestCounter } from './refs/voter-state.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'
 export type { AtRiskKey } from './safety/at-risk.ts'
 export type { Departure } from './safety/decommission.ts'

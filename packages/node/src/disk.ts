@@ -11,7 +11,7 @@ import { gossipedVersion } from './blocks/fingerprint-scheme.ts'
 import { openDamageLog, type SelectSurplus } from './health/damage-log.ts'
 import { type ScrubTarget, scrubOf } from './health/scrub.ts'
 import { retainedByOthers } from './health/surplus-replicas.ts'
-import { proverOf } from './home/claim-proofs.ts'
+import { createProver } from './home/claim-proofs.ts'
 import { diskCommands, diskSpecs, layoutFile } from './home/disks.ts'
 import type { Settings } from './home/home.ts'
 import { openLosses } from './home/loss-history.ts'
@@ -50,12 +50,14 @@ export async function openDisk(parts: DiskParts) {
   /** All damaged blocks. The store counts only those found by the scrub and the monitor, not by reads. */
   let damaged = 0
   const losses = await openLosses(home, (text) => log('warn', text))
+  const prover = known && createProver(home.path, known, home.identity)
+  if (prover !== undefined) ending.add(() => withinLimit(prover.close()))
   const shared: DisksOptions['store'] = {
     memory: blockBuffers.take,
     counters: parts.counters,
     nowMs: parts.wallClock.plausibleMs, // a tombstone of 1970 would expire as soon as the clock is set
     isCompressing: parts.compression.isOn,
-    ...(known && { prove: proverOf(home.path, known, home.identity) }),
+    ...(prover && { prove: prover.prove }),
     unsignedOwner: () => running.value && unsignedOwner(running.value),
     onLost: (...one) => {
       damaged++
@@ -122,7 +124,11 @@ export async function openDisk(parts: DiskParts) {
   const scrubbed: ScrubTarget = {
     heads: (keys) => store.heads(keys),
     usage: () => store.usage(),
-    scrubNow: (request) => disks.scrubNow(request),
+    async scrubNow(request) {
+      const report = await disks.scrubNow(request)
+      await running.get().refs.checkArchive(request?.signal)
+      return report
+    },
     scrubStatus: () => disks.scrubStatus()
   }
   return {
@@ -133,6 +139,7 @@ export async function openDisk(parts: DiskParts) {
     damage,
     losses,
     isIntact,
+    prover,
     scrub: scrubOf(scrubbed, () => running.get().usable(), damage.isSurplus),
     purge: () => disks.purge(),
     scrubStatus: () => ({ ...disks.scrubStatus(), lost: damaged }),

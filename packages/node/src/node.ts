@@ -258,7 +258,10 @@ async function start(
       running.value?.changed()
     }
   })
-  const refFiles = await openRefFiles(home.path, network.id, crypto, log, backlog, counters)
+  const logError = (level: 'error', text: string) =>
+    running.value === undefined ? notices.push(text) : log(level, text)
+  const openRefs = () => openRefFiles(home.path, network.id, crypto, logError, backlog, counters)
+  const refFiles = await (disk.prover?.openingRefs(openRefs) ?? openRefs())
   ending.add(() => withinLimit(refFiles.close()))
   const reading = { network: network.id, crypto, log }
   const mirrorFiles = await openMirrorFiles(home.path, reading)

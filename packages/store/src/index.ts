@@ -22,4 +22,11 @@ export { CAPACITY_MIN, dropBallast } from './segments/free-space.ts'
 export type { Identity } from './segments/identity.ts'
 export { verifiedBlock, verifySoon } from './segments/verify.ts'
 export { Watchdog } from './segments/watchdog.ts'
-export { openSortedTable, type SortedTable, type TableRow } from './sorted-table.ts'
+export {
+  bytesToReopen,
+  damagedTable,
+  openSortedTable,
+  type SortedTable,
+  type TableRow
+} from './sorted-table.ts'
+export { copyReadableRows } from './table-salvage.ts'

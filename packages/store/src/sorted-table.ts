@@ -3,8 +3,11 @@
  * So each batch adds a marker and deletes that of the batch before, except the very first. Any other set of
  * markers than the first and the last shows that batches are missing.
  */
+import { readdir, stat } from 'node:fs/promises'
+import { join } from 'node:path'
 import { setImmediate as yieldToEventLoop } from 'node:timers/promises'
-import { CairnError } from '@cairn/core'
+import { ifExists } from '@cairn/blocks/node'
+import { CairnError, isError } from '@cairn/core'
 import type { ClassicLevel } from 'classic-level'
 import { levelDb } from './catalog/leveldb.ts'
 import { storeError } from './segments/disk-errors.ts'
@@ -18,6 +21,11 @@ const OPEN_FILES_MAX = 74
 /** Its minimum too, so that at most 64 MiB are mapped. */
 const FILE_BYTES = 1024 * 1024
 const CACHE_BYTES = 1024 * 1024
+/** The files that LevelDB rewrites when it opens, and the space for those that it adds. */
+const REWRITTEN_FILE = /\.log$|^MANIFEST-/
+const OPENING_BYTES = 32 * 1024
+/** LevelDB reports a missing file like any other failure of the disk. */
+const MISSING_FILE = /No such file or directory|does not exist/
 
 export type TableRow = readonly [key: string, value: Buffer | undefined]
 
@@ -36,11 +44,12 @@ export interface SortedTable {
   batches(): number
   getSync(key: string): Buffer | undefined
   getMany(keys: string[]): Promise<(Buffer | undefined)[]>
+  /** Throws rather than leave out rows that cannot be read. */
   range(range: KeyRange): Promise<[key: string, value: Buffer][]>
   /** Atomic. An undefined value deletes the row. Writes must not overlap. */
   write(rows: Iterable<TableRow>): Promise<void>
-  /** Frees the space of deleted rows. */
-  compact(): Promise<void>
+  /** Frees the space of the deleted rows between two keys. */
+  compact(first: string, last: string): Promise<void>
   close(): Promise<void>
 }
 
@@ -50,24 +59,19 @@ export interface SortedTableOptions {
   /** Otherwise the table may be in an earlier state after a power failure. */
   readonly sync: boolean
   readonly compression: boolean
+  /** If false, a missing table counts as damaged. True by default. */
+  readonly createIfMissing?: boolean
 }
 
-type Level = ClassicLevel<string, Buffer>
+export type TableLevel = ClassicLevel<string, Buffer>
 
 /** Creates or opens the directory. */
 export async function openSortedTable(directory: string, options: SortedTableOptions): Promise<SortedTable> {
-  const { version, sync, compression } = options
+  const { version, sync } = options
   const fail = (cause: unknown): never => {
-    throw storeError(cause, `cannot use ${directory}`)
+    throw tableError(cause, directory)
   }
-  const level = new (levelDb())<string, Buffer>(directory, {
-    keyEncoding: 'hex',
-    valueEncoding: 'buffer',
-    compression,
-    cacheSize: CACHE_BYTES,
-    maxOpenFiles: OPEN_FILES_MAX,
-    maxFileSize: FILE_BYTES
-  })
+  const level = createTableLevel(directory, options)
   let last = 0
   try {
     await level.open()
@@ -97,15 +101,62 @@ export async function openSortedTable(directory: string, options: SortedTableOpt
         return fail(cause)
       }
     },
-    getMany: (keys) => level.getMany(keys).catch(fail),
-    range: (range) => Promise.try(() => level.iterator(range).all()).catch(fail),
+    getMany: async (keys) => (keys.length === 0 ? [] : await level.getMany(keys).catch(fail)),
+    range: (range) => readRange(level, range).catch(fail),
     write: (rows) => write(rows).catch(fail),
-    compact: () => level.compactRange('00', 'ff').catch(fail),
+    compact: (first, end) => level.compactRange(first, end).catch(fail),
     close: () => level.close()
   }
 }
 
-async function lastBatch(level: Level, version: number): Promise<number> {
+/** It is not open yet. */
+export function createTableLevel(
+  directory: string,
+  { compression, createIfMissing = true }: Pick<SortedTableOptions, 'compression' | 'createIfMissing'>
+): TableLevel {
+  return new (levelDb())<string, Buffer>(directory, {
+    keyEncoding: 'hex',
+    valueEncoding: 'buffer',
+    compression,
+    createIfMissing,
+    cacheSize: CACHE_BYTES,
+    maxOpenFiles: OPEN_FILES_MAX,
+    maxFileSize: FILE_BYTES
+  })
+}
+
+/** The free space that an open table needs to be opened again. */
+export async function bytesToReopen(directory: string): Promise<number> {
+  let bytes = OPENING_BYTES
+  for (const name of (await ifExists(readdir(directory))) ?? [])
+    if (REWRITTEN_FILE.test(name)) bytes += (await ifExists(stat(join(directory, name))))?.size ?? 0
+  return bytes
+}
+
+/** An iterator skips the blocks and files that it cannot read, and reports that only at its end. */
+async function readRange(level: TableLevel, { gt, lt, limit }: KeyRange): Promise<[string, Buffer][]> {
+  const iterator = level.iterator({ gt, lt, limit: limit + 1 })
+  const rows: [string, Buffer][] = []
+  try {
+    while (rows.length < limit) {
+      const page = await iterator.nextv(limit - rows.length)
+      if (page.length === 0) break
+      for (const row of page) {
+        if (row[0] <= (rows.at(-1)?.[0] ?? gt)) throw damagedTable('its keys are out of order')
+        rows.push(row)
+      }
+    }
+    if (rows.length === limit) {
+      iterator.seek(lt)
+      await iterator.nextv(1)
+    }
+    return rows
+  } finally {
+    await iterator.close()
+  }
+}
+
+async function lastBatch(level: TableLevel, version: number): Promise<number> {
   if ((await level.keys({ limit: 1 }).all()).length === 0) return 0
   const markers = await level.iterator({ gt: MARKER, lt: AFTER_MARKERS, limit: 3 }).all()
   const [first, last] = markers.map(([key]) => Number.parseInt(key.slice(MARKER.length), 16))
@@ -116,6 +167,14 @@ async function lastBatch(level: Level, version: number): Promise<number> {
 
 function markerKey(batch: number): string {
   return MARKER + batch.toString(16).padStart(12, '0')
+}
+
+export const isMarker = (key: string): boolean => key.startsWith(MARKER)
+
+export function tableError(cause: unknown, directory: string): CairnError {
+  for (let error = cause; isError(error); error = error.cause)
+    if (MISSING_FILE.test(error.message)) return damagedTable(`a file of ${directory} is missing`)
+  return storeError(cause, `cannot use ${directory}`)
 }
 
 export function damagedTable(reason: string): CairnError {

@@ -80,6 +80,11 @@ class Level {
     await this.#write(this.#entries(range).map(([key]) => [key, undefined]))
   }
 
+  /** Deleted rows take no space here. */
+  async compactRange(): Promise<void> {
+    this.#opened()
+  }
+
   batch() {
     const writes: Write[] = []
     const add = (key: Bytes, value: Buffer | undefined): typeof batch => {
@@ -175,7 +180,8 @@ class Level {
     const path = fileIn(this.location)
     const found = disk.lookup(path)
     if (found && lockHolders.get(found)?.isDead === false) throw errnoError('LEVEL_LOCKED', path)
-    if (found ? errorIfExists : !createIfMissing) throw errnoError('LEVEL_IO_ERROR', path)
+    if (found && errorIfExists) throw errnoError('LEVEL_IO_ERROR', path)
+    if (!found && !createIfMissing) throw errnoError('LEVEL_IO_ERROR', `${path} does not exist`)
     const calls = fileCallsOf(this.#process)
     calls.mkdir(this.location, { recursive: true })
     calls.open(path, 'a')
@@ -195,6 +201,13 @@ export function levelOf(process: Process) {
   class ClassicLevel extends Level {
     constructor(location: string, options: LevelOptions = {}) {
       super(process, location, options)
+    }
+
+    /** A database that has lost its one file is empty. */
+    static async repair(location: string): Promise<void> {
+      const level = new ClassicLevel(location)
+      await level.open()
+      await level.close()
     }
 
     static destroy(location: string): Promise<void> {

@@ -3,18 +3,22 @@ import type { PeerId } from '../base/block.ts'
 import { type ArchiveRow, DUE_AT_START } from './archive.ts'
 import { lifetimeEndMs } from './expiry.ts'
 import { REMOVED_MS } from './gc-state.ts'
-import type { LocalRef } from './local-ref.ts'
+import type { LocalRef, Reading } from './local-ref.ts'
 import { shortHashOf } from './messages.ts'
 import { isBelowFloor } from './rules/catch-up.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { listingKeysOf } from './rules/listing-keys.ts'
 import { facetsOf } from './rules/meaning.ts'
 import { classOf } from './rules/partitions.ts'
-import { digestOf, type RefTable } from './table.ts'
+import { digestOf } from './table.ts'
 
 const NO_HASH = '0'.repeat(16)
 
-export function rowOf(table: RefTable, local: LocalRef, dueMs: number | undefined): ArchiveRow {
+export function rowOf(
+  table: Pick<Reading, 'crypto'>,
+  local: LocalRef,
+  dueMs: number | undefined
+): ArchiveRow {
   const record = local.entry.best?.record
   return {
     digest: digestOf(table, local),

@@ -18,6 +18,7 @@ import {
   onAntiEntropyMessage
 } from './anti-entropy.ts'
 import type { RefArchive } from './archive.ts'
+import { onArchiveDamaged } from './archive-damage.ts'
 import { mergeArchived } from './archive-merge.ts'
 import { onScanned, scanArchive } from './archive-scans.ts'
 import { createArchiveState } from './archive-state.ts'
@@ -80,7 +81,7 @@ import {
 } from './table.ts'
 import { finishingUpdate, unfinishedPin } from './unfinished-pins.ts'
 import { onPropose, onVoteFailed, onVotePersisted } from './voter.ts'
-import { createVoterState, fallBehind, witnessOf } from './voter-state.ts'
+import { createVoterState, witnessOf } from './voter-state.ts'
 import { createRefWorklist } from './worklist.ts'
 
 /** Interval between scans for refs that need reconfiguration, ms. */
@@ -241,7 +242,7 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
     case 'ref-archive-scanned':
       return onScanned(refs, context, event)
     case 'ref-archive-damaged':
-      fallBehind(refs.voter)
+      onArchiveDamaged(refs)
       return []
     case 'ref-wake':
       wakeRefs(refs, context, event.ids)

@@ -128,8 +128,9 @@ function addRef(table: RefTable, local: LocalRef): void {
   table.order = undefined
 }
 
+/** The cache comes last, because it may have got the ref while the archive could not be read. */
 export function knownRef(table: RefTable, id: string): LocalRef | undefined {
-  return table.stored.get(id) ?? table.read.get(id) ?? coldRef(table, id)
+  return storedRef(table, id) ?? table.read.get(id)
 }
 
 /** A ref that this node stores, in memory or in the archive. */
@@ -180,11 +181,17 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
 
 const nameCount = ({ stored, archivable }: RefTable): number => stored.size - archivable.size
 
+/** False if the archive may have a state of the ref that cannot be read. A new one would overwrite it. */
+function canTellState(table: RefTable, id: string): boolean {
+  storedRef(table, id) // this read may fail
+  return table.archive?.isAvailable() !== false
+}
+
 /** Why this node cannot propose a record now. Undefined if it can. */
 export function refusalOf(table: RefTable, record: RefRecord): CairnError | undefined {
   const { stored, archivable, archive, directoryId } = table
   const { id, root } = record
-  if (archive?.isAvailable() === false) {
+  if (!canTellState(table, id)) {
     return new CairnError('BUSY', 'nothing was changed: this node cannot read its table of pins now', {
       hint: 'try again; if it lasts, the log of the node has the cause'
     })
@@ -219,9 +226,10 @@ export function tableWarning(table: RefTable): string | undefined {
   return `this node has ${nameCount(table)} of at most ${REFS_MAX} names: ${NAMES_HINT}`
 }
 
-/** Whether there is memory for a ref that a peer sends. A peer's proposer has applied the tighter limits. */
-export function canStoreRef({ stored, directoryId }: RefTable, id: string): boolean {
-  return stored.size < 3 * REFS_MAX || stored.has(id) || id === directoryId
+/** Whether this node can take a ref that a peer sends. A peer's proposer has applied the tighter limits. */
+export function canStoreRef(table: RefTable, id: string): boolean {
+  const { stored, directoryId } = table
+  return stored.has(id) || id === directoryId || (stored.size < 3 * REFS_MAX && canTellState(table, id))
 }
 
 /**
@@ -230,7 +238,7 @@ export function canStoreRef({ stored, directoryId }: RefTable, id: string): bool
  */
 export function ensureRef(table: RefTable, id: string, isStored: boolean): LocalRef {
   if (!isStored && id !== table.directoryId) return knownRef(table, id) ?? cacheRef(table, id)
-  if (!canStoreRef(table, id)) throw new CairnError('FULL', 'the table of names is full')
+  if (!canStoreRef(table, id)) throw new CairnError('FULL', 'the table of names is full or cannot be read')
   return storeRef(table, id)
 }
 
@@ -299,7 +307,7 @@ export function applyRecords(table: RefTable, local: LocalRef, records: readonly
   return changed
 }
 
-export function digestOf(table: RefTable, local: LocalRef): string {
+export function digestOf(table: Pick<Reading, 'crypto'>, local: LocalRef): string {
   local.digest ??= entryDigest(local.entry, table.crypto.sha256)
   return local.digest
 }

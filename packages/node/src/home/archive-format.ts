@@ -7,6 +7,7 @@ import { crc32 } from 'node:zlib'
 import {
   type ArchiveRow,
   CairnError,
+  type Codec,
   type Decoded,
   decode,
   encode,
@@ -26,6 +27,10 @@ export const ARCHIVE_VERSION = 1
 /** Key prefixes, in hexadecimal. */
 export const [STATE, SUMMARY, INDEX, DUE, CLASS, PARTITION] = ['01', '03', '04', '05', '06', '07']
 
+/** The key of the one row that describes the whole archive. */
+export const STATUS = '08'
+
+export const SLOT_DIGITS = 4
 const HASH_BYTES = 8
 const ID_DIGITS = 64
 const TIME_DIGITS = 14
@@ -48,12 +53,20 @@ export type Summary = Decoded<typeof summaryCodec>
 export const indexValueCodec = struct({ hash: shortHash, classId: shortHash })
 export const partitionCodec = struct({ sum: varint, count: varint })
 
+const statusCodec = struct({
+  checkedMs: optional(varint),
+  /** Refs that were deleted since the last compaction. */
+  deletions: varint
+})
+export type ArchiveStatus = Decoded<typeof statusCodec>
+
 export const bufferOf = ({ buffer, byteOffset, length }: Uint8Array): Buffer =>
   Buffer.from(buffer, byteOffset, length)
 
 const shortHashOf = (data: string | Uint8Array): string => hash('sha256', data).slice(0, 2 * HASH_BYTES)
 
 export const classIdOf = (refClass: RefClass): string => shortHashOf(encode(refClassCodec, refClass))
+export const slotPrefixOf = (slot: number): string => slot.toString(16).padStart(SLOT_DIGITS, '0')
 export const indexPrefixOf = (listingKey: string): string => INDEX + shortHashOf(listingKey)
 export const duePrefixOf = (dueMs: number): string => DUE + dueMs.toString(16).padStart(TIME_DIGITS, '0')
 export const dueMsOf = (key: string): number => Number.parseInt(key.slice(DUE.length, -ID_DIGITS), 16)
@@ -85,8 +98,20 @@ export function rowsOfSummary(id: string, summary: Summary): TableRow[] {
 export function readSummary(id: string, value: Buffer): Summary | undefined {
   const body = value.subarray(0, -4)
   if (body.length === 0 || crc32(body, crc32(id)) !== value.readUInt32BE(body.length)) return undefined
+  return decodeRow(summaryCodec, body)
+}
+
+export const statusRow = (status: ArchiveStatus): TableRow => [STATUS, bufferOf(encode(statusCodec, status))]
+
+/** A damaged status makes a check due. */
+export function readStatus(value: Buffer | undefined): ArchiveStatus {
+  return (value && decodeRow(statusCodec, value)) ?? { checkedMs: value && 0, deletions: 0 }
+}
+
+/** Undefined if the value is malformed. */
+export function decodeRow<T>(codec: Codec<T>, value: Uint8Array): T | undefined {
   try {
-    return decode(summaryCodec, body)
+    return decode(codec, value)
   } catch (error) {
     if (CairnError.is(error, 'BAD_MESSAGE')) return undefined
     throw error

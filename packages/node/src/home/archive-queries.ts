@@ -1,26 +1,28 @@
-/** Range reads of the archive: by listing key, by prefix of the id, and by due time. */
-import { type ArchivePage, type ArchiveQuery, decode } from '@cairn/core'
+/** Reads of the archive: by id, by listing key, by prefix of the id, and by due time. None skips damage. */
+import { type ArchivePage, type ArchiveQuery, CairnError, type RefArchive, type RefClass } from '@cairn/core'
 import type { SortedTable } from '@cairn/store'
 import {
+  decodeRow,
   dueMsOf,
   duePrefixOf,
   endOf,
   idOf,
   indexPrefixOf,
   indexValueCodec,
+  isStateOf,
   readSummary,
+  STATE,
   SUMMARY,
   type Summary
 } from './archive-format.ts'
-import type { ArchivePartitions } from './archive-partitions.ts'
 
 /** Refs that are read for one prefix. A slot has so many at 250 million. */
 const PREFIX_REFS_MAX = 4_096
 
 export interface ArchiveReader {
   readonly table: SortedTable
-  readonly partitions: ArchivePartitions
-  onDamage(id: string): void
+  classOf(classId: string): RefClass | undefined
+  onDamage(cause: CairnError, id: string): void
 }
 
 export interface DueRef {
@@ -30,6 +32,29 @@ export interface DueRef {
 
 type Found = Pick<Summary, 'hash' | 'classId'> & { id: string }
 
+/** @throws CairnError BUSY if the ref's rows do not match, or the error of the table */
+export function readRef(table: SortedTable, id: string): ReturnType<RefArchive['read']> {
+  // A batch may take effect between the two reads, but no second one can begin during this call.
+  for (let attempt = 0; attempt < 2; attempt++) {
+    const [bytes, value] = [table.getSync(STATE + id), table.getSync(SUMMARY + id)]
+    if (bytes === undefined && value === undefined) return undefined
+    const summary = value && readSummary(id, value)
+    if (bytes !== undefined && summary !== undefined && isStateOf(summary, bytes))
+      return { bytes: new Uint8Array(bytes), digest: summary.digest, dueMs: summary.dueMs }
+  }
+  throw damagedRef(id)
+}
+
+function damagedRef(id: string): CairnError {
+  return new CairnError('BUSY', `the record ${id} is damaged, and is being repaired`, { hint: 'try again' })
+}
+
+function reportDamage({ onDamage }: ArchiveReader, key: string): never {
+  const error = damagedRef(idOf(key))
+  onDamage(error, idOf(key))
+  throw error
+}
+
 export async function scanRefs(reader: ArchiveReader, query: ArchiveQuery): Promise<ArchivePage> {
   const { keys, owner, after = '', through = '', limit } = query
   const scan = async (prefix: string): Promise<{ found: Found[]; next: string | undefined }> => {
@@ -37,7 +62,10 @@ export async function scanRefs(reader: ArchiveReader, query: ArchiveQuery): Prom
     const found =
       keys === undefined
         ? summariesIn(reader, rows)
-        : rows.map(([key, value]) => ({ id: idOf(key), ...decode(indexValueCodec, value) }))
+        : rows.map(([key, value]) => ({
+            id: idOf(key),
+            ...(decodeRow(indexValueCodec, value) ?? reportDamage(reader, key))
+          }))
     const lastKey = rows[limit - 1]?.[0]
     return { found, next: lastKey && idOf(lastKey) }
   }
@@ -45,8 +73,7 @@ export async function scanRefs(reader: ArchiveReader, query: ArchiveQuery): Prom
   // Each scan ends at an id of its own. Together they are complete up to the first of those.
   const [next] = scans.flatMap((one) => one.next ?? []).sort()
   const isWanted = ({ id, classId }: Found): boolean =>
-    id <= (next ?? id) &&
-    (owner === undefined || (reader.partitions.classOf(classId)?.owner ?? owner) === owner)
+    id <= (next ?? id) && (owner === undefined || (reader.classOf(classId)?.owner ?? owner) === owner)
   const wanted = scans.flatMap(({ found }) => found.filter(isWanted))
   const refs = [...new Map(wanted.map((one) => [one.id, one])).values()]
   return { refs: refs.sort((a, b) => (a.id < b.id ? -1 : 1)), next: next === through ? undefined : next }
@@ -63,12 +90,10 @@ export async function summariesWith(
   return summariesIn(reader, await reader.table.range(range))
 }
 
-function summariesIn({ onDamage }: ArchiveReader, rows: [string, Buffer][]): (Summary & { id: string })[] {
-  return rows.flatMap(([key, value]) => {
+function summariesIn(reader: ArchiveReader, rows: [string, Buffer][]): (Summary & { id: string })[] {
+  return rows.map(([key, value]) => {
     const id = idOf(key)
-    const summary = readSummary(id, value)
-    if (summary === undefined) onDamage(id)
-    return summary === undefined ? [] : { ...summary, id }
+    return { ...(readSummary(id, value) ?? reportDamage(reader, key)), id }
   })
 }
 
@@ -81,4 +106,17 @@ export async function dueRefs(
   const gt = duePrefixOf(after.dueMs) + (after.id ?? '')
   const rows = await table.range({ gt, lt: endOf(duePrefixOf(Number.MAX_SAFE_INTEGER)), limit })
   return rows.map(([key]) => ({ id: idOf(key), dueMs: dueMsOf(key) }))
+}
+
+/** All rows of a range, read in pages. Writes between two pages may or may not be seen. */
+export async function* rowsBetween(
+  table: SortedTable,
+  { gt, lt }: { gt: string; lt: string },
+  pageRows: number
+): AsyncGenerator<[key: string, value: Buffer]> {
+  for (let after: string | undefined = gt; after !== undefined;) {
+    const rows = await table.range({ gt: after, lt, limit: pageRows })
+    yield* rows
+    after = rows[pageRows - 1]?.[0]
+  }
 }

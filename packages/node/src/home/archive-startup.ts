@@ -1,8 +1,8 @@
-/** Opens the archive of refs at a start. One that cannot be opened is set aside, and filled anew. */
+/** Opens the archive of refs at a start. One that LevelDB cannot open is rebuilt from its readable rows. */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { renameWithRetry } from '@cairn/blocks/node'
-import { CairnError, DUE_AT_START } from '@cairn/core'
+import { CairnError, DUE_AT_START, type Reading } from '@cairn/core'
+import { DAMAGED, finishRebuilding, rebuildArchive } from './archive-rebuild.ts'
 import { type ArchiveStore, openArchive } from './ref-archive.ts'
 
 export const ARCHIVE_FOLDER = 'archive'
@@ -11,33 +11,51 @@ export const ARCHIVE_FOLDER = 'archive'
 const PRELOADED_MAX = 1_024
 
 interface Expectation {
-  /** The entries of the ref directory. */
-  readonly names: readonly string[]
-  /** The batches that the archive had when the manifest was written. */
-  readonly batches: number
+  /** The batches that the archive had when the manifest was written. Undefined without a manifest. */
+  readonly batches: number | undefined
+  readonly reading: Reading
   recordDamage(what: string): Promise<void>
 }
 
 /** `loaded`: the refs that the core needs in memory from the start. */
 export async function openArchiveAtStart(
   refDirectory: string,
-  { names, batches, recordDamage }: Expectation
+  { batches, reading, recordDamage }: Expectation
 ): Promise<{ archive: ArchiveStore; loaded: string[] }> {
   const directory = join(refDirectory, ARCHIVE_FOLDER)
-  let archive: ArchiveStore | undefined
+  const exists = await finishRebuilding(directory)
   try {
-    archive = await openArchive(directory, names.includes(ARCHIVE_FOLDER))
-    if (archive.batches() < batches) await recordDamage(`${ARCHIVE_FOLDER} is missing or outdated`)
+    return await openAndLoad(directory, exists, async (archive) => {
+      if (archive.batches() < (batches ?? 0)) await recordDamage(`${ARCHIVE_FOLDER} is missing or outdated`)
+    })
+  } catch (error) {
+    if (!CairnError.is(error, 'STORE_DAMAGED')) throw error
+    // A crash has interrupted its creation. A state leaves its file and the log only after the manifest
+    // has counted its batch.
+    const isUnused = batches === 0
+    if (isUnused) await rm(directory, { recursive: true, force: true })
+    else {
+      await recordDamage(
+        `${ARCHIVE_FOLDER} is damaged (${error.message}). It is rebuilt, and kept as ${ARCHIVE_FOLDER}${DAMAGED}`
+      )
+      await rebuildArchive(directory, reading)
+    }
+    return await openAndLoad(directory, !isUnused)
+  }
+}
+
+async function openAndLoad(
+  directory: string,
+  exists: boolean,
+  verify?: (archive: ArchiveStore) => Promise<void>
+) {
+  const archive = await openArchive(directory, exists)
+  try {
+    await verify?.(archive)
     return { archive, loaded: await refsToLoad(archive) }
   } catch (error) {
-    await archive?.close()
-    if (!CairnError.is(error, 'STORE_DAMAGED')) throw error
-    await recordDamage(
-      `${ARCHIVE_FOLDER} is damaged (${error.message}), and kept as ${ARCHIVE_FOLDER}.damaged`
-    )
-    await rm(`${directory}.damaged`, { recursive: true, force: true })
-    await renameWithRetry(directory, `${directory}.damaged`)
-    return { archive: await openArchive(directory, false), loaded: [] }
+    await archive.close()
+    throw error
   }
 }
 

@@ -16,10 +16,7 @@ import { createRefJournal, DROPPED, LOG_ID } from './ref-journal.ts'
 import { writeChecksummed } from './ref-manifest.ts'
 import { BOOT_FILE, loadRefDirectory, RESTORED_FILE, VOTER_FILE } from './ref-startup.ts'
 
-/**
- * Checkpoint delay, ms. A busy ref is written once in that time. A version without the log misses that much
- * after a crash.
- */
+/** Checkpoint delay, ms. A busy ref is written once in that time. */
 const BEHIND_MS = 1_000
 /** Age at which a log with blocks is rotated however short it is, ms, so that deleted data leaves it. */
 const BLOCKS_MS_MAX = 5_000
@@ -44,6 +41,7 @@ export interface RefFiles {
   checkpoint(): Promise<void>
   /** Resolves once all earlier states are durable. */
   flush(): Promise<void>
+  /** Resolves once the log has the deletion. The ref cannot be read from the call on. */
   drop(id: string): Promise<void>
   /** Logs the blocks of an inline record. Even if this fails, no later state is durable before they are. */
   logBlocks(hash: string, blocks: readonly LoggedBlock[]): Promise<void>
@@ -84,19 +82,21 @@ export async function openRefFiles(
   /** Such a log is rotated soon: replaying old blocks could outlast their tombstones. */
   let hasBlocks = isReplayed
   let rotatedMs = performance.now()
-  /** States that are not in the files yet. */
-  let behind = new Map<string, State>()
+  /** States that are not in the files yet. Undefined deletes the ref. */
+  let behind = new Map<string, State | undefined>()
   let onArchived: ((token: number) => void) | undefined
   /** The latest states of the refs that had an unlogged write since their last checkpoint. */
   const unlogged = new Map<string, Uint8Array>()
-  /** Refs that were handed over and not carried again since. Their files are about to be deleted. */
-  const dropped = new Set<string>()
+  const { dropped } = archive
   let timer: NodeJS.Timeout | undefined
   let closing: Promise<void> | undefined
   /** Serializes changes to the files. */
   const serial = serialQueue()
 
-  /** A state that moves between a file and the archive is written before its old place is cleared. */
+  /**
+   * A state that moves between a file and the archive is durable before its old place is cleared, and a start
+   * merges the two. The manifest counts the archive's batch before any file or log is deleted.
+   */
   const writeStates = async (batch: ReadonlyMap<string, State | undefined>): Promise<void> => {
     const states = [...batch]
     const archived = states.flatMap(([id, state]) => (state?.row ? [{ ...state, row: state.row, id }] : []))
@@ -129,11 +129,13 @@ export async function openRefFiles(
       if (isDue) await write(new Map(), journal.position())
     } catch (error) {
       hasBlocks ||= isDue
-      for (const id of dropped) batch.delete(id)
       behind = new Map([...batch, ...behind])
       throw error
     }
-    for (const [id, { bytes }] of batch) if (unlogged.get(id) === bytes) unlogged.delete(id)
+    for (const [id, state] of batch) {
+      if (state === undefined && !behind.has(id)) dropped.delete(id)
+      if (unlogged.get(id) === state?.bytes) unlogged.delete(id)
+    }
     await forget?.()
   }
   const later = (afterMs: number): void => {
@@ -165,6 +167,8 @@ export async function openRefFiles(
       await backlog.close()
       await journal.close()
       await serial(() => writeFiles(true))
+    } catch (error) {
+      log('error', `the next start will replay the journal of names: ${asCairnError(error).message}`)
     } finally {
       await journal.close().finally(archive.close)
     }
@@ -207,16 +211,18 @@ export async function openRefFiles(
     releaseBlocks: backlog.release,
     backlogBytes: () => backlog.bytes() + journal.unsyncedBytes(),
     async drop(id) {
-      behind.delete(id)
       unlogged.delete(id)
       dropped.add(id)
-      await journal.add(id, DROPPED)
-      await serial(async () => {
-        // Those that have been dropped meanwhile share the write.
-        const ids = [...dropped]
-        dropped.clear()
-        if (ids.length > 0) await writeStates(new Map(ids.map((one) => [one, undefined])))
-      })
+      try {
+        // Without this record, a replay would restore an earlier state of the ref.
+        await journal.add(id, DROPPED)
+      } catch (error) {
+        dropped.delete(id)
+        throw error
+      }
+      if (!dropped.has(id)) return
+      behind.set(id, undefined)
+      later(BEHIND_MS)
     },
     async persistBoot(next, voter) {
       await flush()

@@ -222,6 +222,8 @@ function digestOf(record: Uint8Array): Uint8Array {
 export interface Replayed {
   /** The last logged state of each ref. */
   states: Map<string, Uint8Array>
+  /** The refs whose last record is `DROPPED`, with their state before it, if the log has one. */
+  dropped: Map<string, Uint8Array>
   /** Some may be stored already, or belong to other holders. */
   blocks: LoggedBlock[]
   /** The records of bucket logs, in order. */
@@ -241,6 +243,7 @@ export async function readJournals(directory: string): Promise<Replayed['states'
 /** Reads all log files. A partial record ends a file. @throws CairnError NEWER_VERSION */
 export async function replayJournals(directory: string): Promise<Replayed> {
   const found = new Map<string, Uint8Array>()
+  const droppedIds = new Set<string>()
   const blocks: LoggedBlock[][] = []
   const logs: Uint8Array[] = []
   const sizes = new Map<number, number>()
@@ -255,14 +258,19 @@ export async function replayJournals(directory: string): Promise<Replayed> {
       const id = record.toString('hex', DIGEST_BYTES + LENGTH_BYTES, HEAD_BYTES)
       if (id === BLOCKS_ID) blocks.push(readBlocks(record.subarray(HEAD_BYTES), name))
       else if (id === LOG_ID) logs.push(record.subarray(HEAD_BYTES))
-      else if (record.length === HEAD_BYTES) found.delete(id)
-      else found.set(id, record.subarray(HEAD_BYTES))
+      else if (record.length === HEAD_BYTES) droppedIds.add(id)
+      else {
+        found.set(id, record.subarray(HEAD_BYTES))
+        droppedIds.delete(id)
+      }
       at += record.length
     }
     sizes.set(next - 1, at)
     isDamaged ||= !isTornWrite(all.subarray(at))
   }
-  return { states: found, blocks: blocks.flat(), logs, next, sizes, isDamaged }
+  const dropped = new Map(found.entries().filter(([id]) => droppedIds.has(id)))
+  for (const id of droppedIds) found.delete(id)
+  return { states: found, dropped, blocks: blocks.flat(), logs, next, sizes, isDamaged }
 }
 
 const endOf = (all: Buffer, at: number): number =>

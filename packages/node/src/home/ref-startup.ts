@@ -6,7 +6,15 @@ import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { renameWithRetry } from '@cairn/blocks/node'
-import { CairnError, type Crypto, checkRefState, joinStates, type RefOptions, START_BYTES } from '@cairn/core'
+import {
+  CairnError,
+  type Crypto,
+  checkRefState,
+  joinStates,
+  type Reading,
+  type RefOptions,
+  START_BYTES
+} from '@cairn/core'
 import { errnoOf, readIfExists, writeAtomically } from '../base/files.ts'
 import { openArchiveAtStart } from './archive-startup.ts'
 import { type Replayed, removeJournals, replayJournals } from './ref-journal.ts'
@@ -60,8 +68,9 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
       ? `${VOTER_FILE} is damaged`
       : findDamage({ names, files, manifest, isIntact }, replayed))
   if (damage !== undefined) await recordDamage(damage)
-  const batches = typeof manifest === 'object' ? manifest.archive : 0
-  const { archive, loaded } = await openArchiveAtStart(directory, { names, batches, recordDamage })
+  const batches = typeof manifest === 'object' ? manifest.archive : undefined
+  const reading = { network, crypto }
+  const { archive, loaded } = await openArchiveAtStart(directory, { batches, reading, recordDamage })
   const tidy = async () => {
     await writeAtomically(join(directory, BOOT_FILE), `${boot}\n`)
     for (const id of lost) {
@@ -69,13 +78,7 @@ export async function loadRefDirectory(directory: string, { network, crypto, log
       files.delete(id)
     }
     const write = createRefFileWriter(directory, files, archive.batches)
-    // Either may be ahead: a file also has unlogged state, or was written by a version without the log.
-    const merged = new Map<string, Uint8Array>()
-    for (const [id, bytes] of replayed.states) {
-      const stored = files.get(id)
-      if (stored !== undefined && Buffer.compare(stored, bytes) === 0) continue
-      merged.set(id, stored === undefined ? bytes : joinStates(stored, bytes, { network, crypto }))
-    }
+    const merged = mergeReplayed(replayed, (id) => files.get(id) ?? archive.read(id)?.bytes, reading)
     if (merged.size > 0) await write(merged)
     await write(new Map())
     if (replayed.blocks.length + replayed.logs.length === 0) await removeJournals(directory)
@@ -106,6 +109,27 @@ interface RefDirectory {
   manifest: Manifest | 'damaged' | undefined
   /** Whether the files match the manifest. */
   isIntact: boolean
+}
+
+/**
+ * The states to which the log adds something. Either may be ahead, because a checkpoint also writes unlogged
+ * state. Pins among them become files, until the core has archived them again.
+ */
+function mergeReplayed(
+  { states, dropped }: Replayed,
+  storedState: (id: string) => Uint8Array | undefined,
+  reading: Reading
+): Map<string, Uint8Array> {
+  const merged = new Map<string, Uint8Array>()
+  for (const [id, bytes] of [...states, ...dropped]) {
+    const stored = storedState(id)
+    if (stored === undefined && !dropped.has(id)) merged.set(id, bytes)
+    // A dropped ref that is still stored must not return in an earlier state.
+    if (stored === undefined || Buffer.compare(stored, bytes) === 0) continue
+    const joined = joinStates(stored, bytes, reading)
+    if (Buffer.compare(stored, joined) !== 0) merged.set(id, joined)
+  }
+  return merged
 }
 
 function findDamage(

@@ -21,6 +21,7 @@ import { explainingExclusion } from '../shell/exclusion.ts'
 import { monotonicMs } from '../shell/loop.ts'
 import type { ClaimsAction, NodeRefs } from '../shell/names.ts'
 import type { RefName } from '../shell/reads.ts'
+import { createArchiveRepair } from './archive-repair.ts'
 import { createArchiveSync } from './archive-sync.ts'
 import { createArchiveWaking } from './archive-waking.ts'
 import { servePauses } from './commit-pauses.ts'
@@ -97,6 +98,7 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
       await attempt(shell, 'the latest pins are left out of the handover', files.checkpoint)
       await sync.compareWith(peer)
     },
+    checkArchive: (signal) => repair.checkNow(signal),
     local(ref) {
       const record = bestRef(shell.core.refs, refId(ref, shell.crypto.sha256))
       if (record !== undefined && !views.has(record)) views.set(record, recordView(shell, record))
@@ -113,6 +115,7 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
       else if (action.type === 'tend-archive') {
         waking.tend(action.view)
         sync.tend()
+        repair.tend()
       } else perform(state, action)
     },
     finalEntry: (id) => finalEntry(state, id, true),
@@ -131,6 +134,7 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
       clearInterval(timer)
       waking.stop()
       sync.stop()
+      repair.stop()
       for (const write of unkeptRefs(shell.core.refs)) files.persistSoon(write.id, write.bytes, write)
       background(state.shell, files.close())
       for (const { reject } of state.waiting.values()) reject(error)
@@ -141,12 +145,8 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
   const state: RefsState = { shell: { ...shell, refs }, files, waiting: new Map(), nextRequest: 1 }
   const waking = createArchiveWaking(shell, files.archive)
   const sync = createArchiveSync(state)
+  const repair = createArchiveRepair(shell, files.archive)
   files.onArchived((token) => shell.dispatch({ type: 'ref-archived', token }))
-  files.archive.onDamage(async (id) => {
-    shell.log('error', `the stored state of the pin or removed name ${id} is damaged`)
-    shell.dispatch({ type: 'ref-archive-damaged' })
-    await shell.eventsProcessed()
-  })
   return refs
 }
 
@@ -191,7 +191,7 @@ async function scanArchive({ shell, files }: RefsState, { token, query }: Action
 function failureOf({ archive }: RefFiles, answer: RefAction): string | undefined {
   if (answer.type === 'refs-unlisted') return answer.failure
   const isNotFound = answer.type === 'ref-read-finished' && answer.entry.best === undefined
-  return isNotFound && !archive.isAvailable() ? 'its table is being reopened' : undefined
+  return isNotFound && !archive.isAvailable() ? 'its table is being reopened or repaired' : undefined
 }
 
 function unreadable(failure: string): CairnError {

@@ -129,6 +129,8 @@ export interface NodeRefs {
   stored(owners: readonly PeerId[], keys: readonly string[]): Promise<RefRecordView[]>
   /** Resolves once a peer has the pins and removed names that it shares with this node. */
   shareArchive(peer: PeerId): Promise<void>
+  /** Verifies and repairs all stored pins and removed names. */
+  checkArchive(signal?: AbortSignal): Promise<void>
   /** The latest committed record that this node knows. */
   local(ref: RefName): RefRecordView | undefined
   /** Writes a record with the same value and the next configuration of voters. */

@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process'
-import { appendFile, mkdir, rm } from 'node:fs/promises'
+import { appendFile, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { suite } from 'uvu'
@@ -63,6 +63,12 @@ capacity('refuses puts with a clear error, but allows stop, start, read and remo
       assert.equal(
         (await node.pins()).map(({ root }) => `${root}`),
         [`${two.cid}`]
+      )
+      await node.stop()
+      const left = await readdir(join(disk, 'home', 'refs'))
+      assert.not.ok(
+        left.some((name) => name.endsWith('.journal')),
+        'the removal has reached the archive'
       )
     } finally {
       await node.stop()

@@ -258,7 +258,8 @@ files('any damage is reported until the voter state has recorded it, and a kill 
     await running.persistBoot(1, first)
     await running.persist(id, second)
     await eventually(async () => (await readdir(directory)).includes(`${id}.ref`), 'a checkpoint')
-    await running.drop('0'.repeat(64)) // writes the manifest after the checkpoint
+    await running.drop('0'.repeat(64))
+    await running.checkpoint() // writes the manifest once more
     for (const state of [third, last]) await running.persist(id, state)
   })
   const isReported = async (path: string) => (await open(path)).options.restored !== undefined
