@@ -96,11 +96,11 @@ pins('a pin whose node is killed between its claims and its vote keeps no space'
     a.writeFiles('/photos', files)
     const { stdout: root } = await a.cairn('put /photos --name photos --only-cid')
 
-    const claimLogs = () =>
-      Object.keys(a.readFiles(`${DATA_DIRECTORY}/refs`)).filter((name) => name.endsWith('.claimed')).length
-    const logsBefore = claimLogs()
+    const journalled = () =>
+      Object.values(a.readFiles(`${DATA_DIRECTORY}/uploads`)).reduce((sum, { length }) => sum + length, 0)
+    const before = journalled()
     const adding = a.cairn(`pin add ${root}`, { exit: 'any' })
-    while (claimLogs() === logsBefore) await sim.world.scheduler.sleep(1)
+    while (journalled() <= before) await sim.world.scheduler.sleep(1)
     await sim.sleep(60) // less than the round trip of the claims
     a.kill()
     await adding

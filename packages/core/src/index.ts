@@ -432,19 +432,23 @@ export { leavesLogIntact } from './refs/rules/open-log.ts'
 export { type RefClass, type RefPartition, refClassCodec } from './refs/rules/partitions.ts'
 export {
   adoptedUploads,
-  changeByPut,
+  asAdoption,
   claimsAfterFork,
   claimsAnew,
   claimsInGroup,
   claimsWith,
   groupOfPin,
+  hasEndedUploadOf,
   hasOnlyGroupClaims,
+  hasOwnClaims,
   hasPastClaims,
+  isClaimingAnew,
   PIN_CLAIM_FIELDS,
   type PinNow,
-  sameClaims,
   UPLOAD_LIVE,
-  UPLOAD_TOMBSTONE_SEQUENCE
+  UPLOAD_TOMBSTONE_SEQUENCE,
+  withClaimsOfForks,
+  withPastUploads
 } from './refs/rules/pin-claims.ts'
 export { mergePuts, putsOf } from './refs/rules/pin-puts.ts'
 export { HIDDEN_PREFIX, matchesPinQuery, type PinQuery, QUERY_TITLES_MAX } from './refs/rules/pin-query.ts'

@@ -88,6 +88,7 @@ async function merge(
     forks
   )
   await swap(shell, ref, { root: ref.root && 'same', metadata })
+  if (recordType(ref) === 'pin' && ref.root !== undefined) await shell.claims.releaseReplaced(ref)
 }
 
 function isComplete(shell: InternalForksDeps, root: CID): Promise<boolean> {

@@ -6,7 +6,8 @@ import {
   type RefRecord,
   refId,
   resolvesOtherForks,
-  toReplace
+  toReplace,
+  UPLOAD_TOMBSTONE_SEQUENCE
 } from '@cairn/core'
 import { coalesce } from '../base/batcher.ts'
 import { titleOf } from '../health/name-status.ts'
@@ -82,6 +83,14 @@ export function createNodeClaims(shell: ClaimsComponents): NodeClaims {
     releaseRecord: (record, onProgress) => releaseRecord(state, record, { onProgress }),
     releaseLoggedRoots: (records) => releaseLoggedRoots(state, records),
     releaseReplaced: (pin) => releaseReplaced(state, pin),
+    releaseUnused: (upload) =>
+      state.tombstones.end({
+        ...upload,
+        kind: 'upload',
+        sequence: UPLOAD_TOMBSTONE_SEQUENCE,
+        live: false,
+        except: []
+      }),
     endLeak: (leak) => endLeak(state, leak),
     releaseNow: coalesce((scope) => releaseNow(state, replicaChanges, scope)),
     dropUnusedIndexes: () => indexes.dropUnused(collectorsOf(state)),

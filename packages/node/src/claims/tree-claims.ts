@@ -93,12 +93,13 @@ export function batchWriter(
 ): BatchWriter {
   const { ack = 'quorum', graceful = false, reserve = false, minCopies = false } = added
   const { kind, id, sequence, live, replicas } = holding
-  const claim = { kind, id, sequence, live, by: shell.claimer }
+  // An upload journals its claims, and derives their id itself.
+  const claim = kind === 'upload' ? {} : { claim: { kind, id, sequence, live, by: shell.claimer } }
   const put = (blocks: readonly Pending[]) =>
     shell.uploads.put(uploadFor(holding), blocks, {
       replicas,
       ack,
-      claim,
+      ...claim,
       graceful,
       reserve,
       minCopies

@@ -238,6 +238,11 @@ async function append(shell: ClaimGroupsDeps, entries: GroupEntry[], joiner: Joi
       return treeSize(get, tree)
     })
     if (size === undefined) return false
+    // The new entry is released no sooner than an earlier one of the same pin and tree.
+    const replaced = entries.findIndex(
+      (one) => one.pin === pin && one.after <= after && one.tree.equals(tree)
+    )
+    if (replaced >= 0) entries.splice(replaced, 1)
     entries.push({ pin, after, tree, size })
   }
   return true

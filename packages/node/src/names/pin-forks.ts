@@ -10,12 +10,14 @@ import {
   encodeFields,
   facetsOf,
   groupOfPin,
+  hasEndedUploadOf,
   haveSameFields,
   isRemovedByFork,
   isUnseenPut,
   mergePuts,
   omitUndefined,
   putsOf,
+  withClaimsOfForks,
   withFields
 } from '@cairn/core'
 import type { Pin } from '../api/node.ts'
@@ -51,14 +53,17 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   const lifetimeMs = longerLifetime(ours.lifetimeMs, theirs.lifetimeMs)
   // The other side may have replaced the claims that a repeated record still lists.
   const hasStaleClaims =
-    decodePin(current)?.isRestated === true && !haveSameFields(fork.metadata, current.metadata, 'uploads')
+    hasEndedUploadOf(fork, current) ||
+    (decodePin(current)?.isRestated === true && !haveSameFields(fork.metadata, current.metadata, 'uploads'))
   if (replicas !== ours.replicas || lifetimeMs !== ours.lifetimeMs || hasStaleClaims)
     await createPins(shell).pinStored(root, omitUndefined({ name, replicas, lifetimeMs, mustExist: true }))
 }
 
-/** The metadata of a pin that has merged these forks. Its removal then ends their puts too. */
+/** The metadata of a pin that has merged these forks. Its removal then ends their puts and claims too. */
 export function withPutsOfForks(pin: RefRecordView, forks: readonly RefRecordView[]) {
-  return withFields(pin.metadata, { puts: mergePuts([pin, ...forks].flatMap(putsOf)) })
+  return withFields(withClaimsOfForks(pin.metadata, forks), {
+    puts: mergePuts([pin, ...forks].flatMap(putsOf))
+  })
 }
 
 /** Each title is a pin of its own, which neither the terms nor the removal of another may affect. */

@@ -1,13 +1,17 @@
 /** Updates of a pin's ref, by compare-and-swap. */
 
 import { randomBytes } from 'node:crypto'
+import { recordCids } from '@cairn/blocks'
 import {
-  bestRef,
+  asAdoption,
   CairnError,
   decodePin,
   encodeFields,
+  facetsOf,
   groupOfPin,
+  hasOwnClaims,
   hasPastClaims,
+  isClaimingAnew,
   knownEntry,
   mergePuts,
   metadataByKey,
@@ -17,7 +21,8 @@ import {
   refId,
   restating,
   unfinishedPin,
-  withFields
+  withFields,
+  withPastUploads
 } from '@cairn/core'
 import type { OnWork, Pin } from '../api/node.ts'
 import type { RefRecordView, RefRequest } from '../api/refs.ts'
@@ -25,13 +30,16 @@ import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import type { CopyCheckDeps } from '../claims/copy-check.ts'
 import { DIGESTS_MAX, metadataOf } from '../claims/pin-record.ts'
+import { uploadStored } from '../claims/stored-uploads.ts'
+import type { TreeClaimsDeps } from '../claims/tree-claims.ts'
 import { background } from '../shell/background.ts'
 import type { Shell } from '../shell/shell.ts'
 import { type ClaimGroups, type ClaimGroupsDeps, createClaimGroups } from './claim-groups.ts'
-import { type PinLocations, pinLocations } from './pin-lookup.ts'
+import { type PinLocation, type PinLocations, pinLocations } from './pin-lookup.ts'
 
 export type PinUpdatesDeps = CopyCheckDeps &
   ClaimGroupsDeps &
+  TreeClaimsDeps &
   Pick<
     Shell,
     | 'id'
@@ -95,17 +103,30 @@ export async function change<Unchanged extends Pin | undefined>(
   next: (now: RefRecordView | undefined, name: string) => Promise<Next | Unchanged>
 ): Promise<Pin | Unchanged> {
   const { shell, locations } = state
+  /** The uploads of attempts that have lost. */
+  const unused: string[] = []
   for (let tries = 1; ; tries++) {
     const { name, now, first } = await locations.at(root, label)
     const result = await next(now, name)
     if (!isNext(result)) return result
-    const request = { ...requestOf(result, now), anew: true }
+    let upload: string | undefined
     try {
       if (first !== undefined) await flagSiblings(shell, first)
+      result.claims = withPastUploads(result.claims, unused)
+      upload = await freshUpload(shell, { name, now }, result)
+      if (upload !== undefined) {
+        result.claims = asAdoption(result.claims, upload)
+        unused.push(upload)
+      }
+      const request = { ...requestOf(result, now), anew: true }
       if (result.isJoining) await shell.refs.set(name, { ...request, settle: true }, shell.claimer)
       else await setPinRef(shell, name, request)
     } catch (error) {
       if (CairnError.is(error, 'REF_STALE') && tries < TRIES_MAX) continue
+      if (upload !== undefined && !mayBeProposed(shell, { name, now })) {
+        const roots = treesOf(result).map(({ bytes }) => bytes)
+        background(shell, shell.claims.releaseUnused({ id: upload, roots, replicas: result.pin.replicas }))
+      }
       throw error
     }
     if (!result.isJoining && hasPastClaims(result.claims)) {
@@ -117,20 +138,46 @@ export async function change<Unchanged extends Pin | undefined>(
   }
 }
 
+/**
+ * In a private network, makes the new claims of a pin as an upload. Undefined if the pin claims under the id
+ * of its ref, which it must if that has claims already: its own, or those on a fork.
+ */
+async function freshUpload(
+  shell: PinUpdatesDeps,
+  { name, now }: PinLocation,
+  next: Next
+): Promise<string | undefined> {
+  const { pin, claims } = next
+  if (!shell.claimer.shared || !isClaimingAnew(claims) || hasOwnClaims(now)) return undefined
+  if (entryOf(shell, name)?.forks.length) return undefined
+  const isDamaged =
+    facetsOf(claims).isDamaged || (now?.root !== undefined && facetsOf(now.metadata).isDamaged)
+  return await uploadStored(shell, { roots: treesOf(next), replicas: pin.replicas, isDamaged })
+}
+
+/** Whether a record may follow `now`. A node enters its own proposal before it sends it. */
+function mayBeProposed(shell: PinUpdatesDeps, { name, now }: PinLocation): boolean {
+  const { best, rivals = [], forks = [] } = entryOf(shell, name) ?? {}
+  return best?.record.hash !== now?.hash || rivals.length + forks.length > 0
+}
+
+const entryOf = ({ core, claimer, crypto }: PinUpdatesDeps, name: string) =>
+  knownEntry(core.refs, refId({ owner: claimer.id, name }, crypto.sha256))
+
+const treesOf = ({ pin, digests = [] }: Next) => [pin.root, ...recordCids(digests)]
+
 const isNext = (result: Next | Pin | undefined): result is Next => result !== undefined && 'pin' in result
 
 /**
  * Finishes an earlier attempt to create this pin, if this node knows one. Otherwise a recovery by the next
  * attempt would replace its record, and nothing would list the claims of its upload any more.
- * @returns whether its voters were bypassed. They may then have removed the pin, and ended those claims.
  * @throws TOO_FEW_REPLICAS
  */
 export async function finishEarlierAttempt(
   { shell, locations }: PinsState,
   pin: Pick<Pin, 'root' | 'name'>
-): Promise<{ isRecovered: boolean }> {
+): Promise<void> {
   const { core, crypto, claimer, refs } = shell
-  let isRecovered = false
   for (const name of locations.namesOf(pin.root, pin.name)) {
     const ref = { owner: claimer.id, name }
     const id = refId(ref, crypto.sha256)
@@ -146,9 +193,7 @@ export async function finishEarlierAttempt(
       const metadata = metadataByKey(proposal.metadata)
       await refs.set(name, { root: pin.root, replicas, lifetimeMs, keep, metadata, recover: true }, claimer)
     }
-    isRecovered ||= bestRef(core.refs, id)?.epoch !== 0
   }
-  return { isRecovered }
 }
 
 /** Drops the entries of a former member. If that fails, the next review does it. */
@@ -157,18 +202,6 @@ export async function leaveGroup({ shell, groups }: PinsState, group: string | u
   await groups.reconcile(group).catch((error: unknown) => {
     shell.log('warn', `the space of a backup state is freed later: ${asCairnError(error).message}`)
   })
-}
-
-/** Whether a pin may have been removed since this record, as far as a quorum of its voters can tell. */
-export async function isPossiblyStale({ refs }: PinUpdatesDeps, pin: RefRecordView): Promise<boolean> {
-  if (decodePin(pin)?.isRestated) return true // its voters were appointed without a quorum
-  try {
-    const { owner, name, hash } = pin
-    return (await refs.get({ owner, name }, { latest: true }))?.hash !== hash
-  } catch (error) {
-    if (CairnError.is(error, 'TOO_FEW_REPLICAS')) return true
-    throw error
-  }
 }
 
 /** Flags the first pin as having siblings, before one is created. That must not undo its removal. */

@@ -8,16 +8,15 @@ import { contentSize, stat, walk } from '@cairn/blocks'
 import {
   bestRef,
   CairnError,
-  changeByPut,
   claimsAnew,
   claimsWith,
   facetsOf,
-  groupOfPin,
+  hasOwnClaims,
   isUnreadable,
   listingKeysFor,
   matchesPinQuery,
   refId,
-  sameClaims
+  withPastUploads
 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { CairnNode, OnWork, Pin, PinRequest, PinSelector } from '../api/node.ts'
@@ -35,7 +34,6 @@ import {
   change,
   createPinsState,
   finishEarlierAttempt,
-  isPossiblyStale,
   leaveGroup,
   type Next,
   type PinsState,
@@ -135,7 +133,7 @@ async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolea
 async function add(state: PinsState, pin: Pin): Promise<Pin> {
   const { shell } = state
   const { uploads } = shell
-  const { isRecovered } = await finishEarlierAttempt(state, pin)
+  await finishEarlierAttempt(state, pin)
   let adopted: Promise<string | undefined> | undefined
   const begun = isUnknownLocally(shell, pin.root) ? await uploads.adopt(pin.upload) : undefined
   if (begun !== undefined) {
@@ -149,23 +147,20 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     const replicas = Math.max(pin.replicas, before?.replicas ?? 1)
     const createdMs = before?.createdMs ?? pin.createdMs
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
-    // The claims of lost blocks were lost with them.
-    const isDamaged = before !== undefined && facetsOf(now?.metadata).isDamaged
-    const mayBeStale = now?.root !== undefined && (await isPossiblyStale(shell, now))
-    const change = isDamaged || isRecovered ? 'anew' : changeByPut(now, { replicas, digests, mayBeStale })
-    // Unless it adopts the upload's claims, the pin relies on those that it made before.
-    if (before !== undefined && now !== undefined && change !== 'adopt') {
+    const keepsOwnClaims = before !== undefined && hasOwnClaims(now)
+    if (keepsOwnClaims && now !== undefined) {
       const roots = rootsOfView(now).filter((root) => root.equals(pin.root) || root.equals(pin.digests))
       await checkCopies(shell, now, { roots, replicas: before.replicas })
     }
-    if (adopted === undefined && change === 'same') {
-      // Content that is already claimed does not need the upload's claims.
-      // The put is still recorded, because any node may have removed the pin without a quorum.
-      return { pin: merged, digests, claims: sameClaims(now), isPut: true }
-    }
-    if (change === 'adopt') adopted ??= uploads.adopt(pin.upload)
+    // The upload has claimed no digest record of an earlier put.
+    const isCovered = replicas === pin.replicas && (digests ?? []).every((cid) => cid === `${pin.digests}`)
+    const adopts = isCovered && !keepsOwnClaims
+    if (adopts) adopted ??= uploads.adopt(pin.upload)
     const id = await adopted
-    const claims = id === undefined ? claimsAnew(now) : claimsWith(now, id)
+    const claims =
+      adopts && id !== undefined
+        ? claimsWith(now, id)
+        : withPastUploads(claimsAnew(now), id === undefined ? [] : [id])
     return { pin: merged, digests, claims, isPut: true }
   })
   if ((await adopted) === undefined) await uploads.finish(pin.upload)
@@ -202,13 +197,7 @@ async function pinStored(
     const before = known ?? { ...(await newPin(state.shell, root, { onProgress })), name }
     const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = request
     const pin = { ...before, replicas, lifetimeMs }
-    const isPermanent = known !== undefined && known.replicas === replicas && known.lifetimeMs === 0
-    // A damaged pin must claim the blocks that were stored again, which a member of a group cannot do.
-    const isDamagedMember = groupOfPin(now) !== undefined && facetsOf(now?.metadata).isDamaged
-    const hasClaims =
-      now !== undefined && isPermanent && !isDamagedMember && !(await isPossiblyStale(state.shell, now))
-    const claims = hasClaims ? sameClaims(now) : claimsAnew(now)
-    return { pin, digests: known && facetsOf(now?.metadata).digests, claims, isPut: true }
+    return { pin, digests: known && facetsOf(now?.metadata).digests, claims: claimsAnew(now), isPut: true }
   })
 }
 

@@ -112,8 +112,9 @@ async function join(
       return undefined
     const group = claimGroupName(backup, replicas, shell.crypto.sha256)
     const claims = claimsInGroup(now, group)
-    // The entries of a member cover its trees, unless an upload has added a digest record.
-    const isCovered = known !== undefined && haveSameFields(live?.metadata ?? {}, claims, 'uploads')
+    // The entries of a member cover its trees, unless an upload has added a digest record. A put does not
+    // rely on them, because the member may have been removed elsewhere.
+    const isCovered = !isPut && known !== undefined && haveSameFields(live?.metadata ?? {}, claims, 'uploads')
     const trees = live === undefined ? [root] : rootsOfView(live)
     const size = isCovered
       ? known

@@ -59,6 +59,8 @@ interface Releasing {
   releaseLoggedRoots(records: FinalRecords): Promise<unknown>
   /** Ends claims that a pin had taken over and no longer needs. */
   releaseReplaced(pin: { owner: PeerId; name: string }): Promise<void>
+  /** Ends the claims of an upload that was adopted for a pin, which was then never proposed. */
+  releaseUnused(upload: { id: string; roots: readonly Uint8Array[]; replicas: number }): Promise<void>
   /**
    * Ends claims of this user that a sweep has found, unless their name needs them after all. Resolves to
    * false if it must be repeated later.

@@ -4,7 +4,6 @@
  */
 import {
   bestRef,
-  changeByPut,
   claimsAnew,
   claimsWith,
   hasPastClaims,
@@ -12,11 +11,9 @@ import {
   pick,
   type RefRecord,
   refId,
-  sameClaims,
   type TreeClaims,
   toReplace,
-  UPLOAD_LIVE,
-  UPLOAD_TOMBSTONE_SEQUENCE
+  UPLOAD_LIVE
 } from '@cairn/core'
 import { readRefAt, setRef } from '../cluster/refs.ts'
 import { hash256 } from '../engine/hash.ts'
@@ -35,15 +32,14 @@ export function writePins(chaos: RefChaos, ledger: RefLedger): void {
       return change(chaos, ledger, node, { op, to: choice === 3 ? 'kept' : 'removed', tries: 1 })
     const upload = hash256(Uint8Array.of(chaos.ops.length & 255, chaos.ops.length >> 8, node)).join('')
     const id = upload.padEnd(64, '0').slice(0, 64)
-    claimAll(chaos, ledger, node, [claimsOf(id, true)], () => {
+    claimAll(chaos, ledger, node, [claimsOf(id)], () => {
       change(chaos, ledger, node, { op, to: id, tries: 1 })
     })
   }
 }
 
-function claimsOf(id: string, live: boolean): TreeClaims {
-  const sequence = live ? UPLOAD_LIVE : UPLOAD_TOMBSTONE_SEQUENCE
-  return { kind: 'upload', id, sequence, live, replicas: 3, roots: [ROOT], except: [] }
+function claimsOf(id: string): TreeClaims {
+  return { kind: 'upload', id, sequence: UPLOAD_LIVE, live: true, replicas: 3, roots: [ROOT], except: [] }
 }
 
 /** `to` is the id of the upload that put the content, or `kept` or `removed`. */
@@ -60,8 +56,7 @@ function change(chaos: RefChaos, ledger: RefLedger, node: number, { op, to, trie
       op.result = 'no pin'
       return
     }
-    const how = isPut ? changeByPut(now, { replicas: now?.replicas ?? 3, digests: undefined }) : 'anew'
-    const claims = how === 'same' ? sameClaims(now) : how === 'adopt' ? claimsWith(now, to) : claimsAnew(now)
+    const claims = isPut ? claimsWith(now, to) : claimsAnew(now)
     const metadata = Object.entries(claims).map(([key, value]) => ({ key, value }))
     const pinned = { root: ROOT, metadata, replicas: isPut ? (now?.replicas ?? 3) : 2 + pick(random, 3) }
     const wanted = to === 'removed' ? { root: undefined } : pinned
@@ -74,8 +69,7 @@ function change(chaos: RefChaos, ledger: RefLedger, node: number, { op, to, trie
       op.result = result.type
       const last = bestRef((cluster.cores[node] as (typeof cluster.cores)[0]).refs, id)
       const past = result.type === 'acknowledged' && last !== undefined && hasPastClaims(claims)
-      const own = isPut && how !== 'adopt' ? [claimsOf(to, false)] : []
-      claimAll(chaos, ledger, node, [...own, ...(past ? toReplace(claimerAt(node), last) : [])], () => {})
+      claimAll(chaos, ledger, node, past ? toReplace(claimerAt(node), last) : [], () => {})
     })
   })
 }

@@ -1,18 +1,13 @@
 /**
  * Adoption of an upload's claims by its pin, so that a put claims each block only once. The pin's metadata
  * lists the uploads (or the claim group) whose claims protect it, and those whose claims are to end.
+ *
+ * Invariant: a put relies on no upload of an earlier record, which a removal may have ended elsewhere.
  */
 import type { PeerId } from '../../base/block.ts'
 import { claimGroupId, claimGroupOf } from './claim-groups.ts'
 import { pinMeaningOf } from './meaning.ts'
-import {
-  encodeFields,
-  includesFields,
-  type Metadata,
-  type MetadataByKey,
-  onlyFields,
-  withFields
-} from './metadata.ts'
+import { encodeFields, type Metadata, type MetadataByKey, withFields } from './metadata.ts'
 import type { RefRecord } from './record.ts'
 
 /** The sequences of an upload's claims. */
@@ -45,54 +40,75 @@ export type PinNow =
   | { root?: unknown; metadata: Readonly<Record<string, string>>; replicas: number; lifetimeMs: number }
   | undefined
 
-/**
- * The effect of a put on a pin: none (`same`), the pin adopts the upload's claims (`adopt`), or it makes its
- * own (`anew`).
- * @param put `mayBeStale`: the pin may have been removed elsewhere, which has ended its claims
- */
-export function changeByPut(
-  pin: PinNow,
-  put: { replicas: number; digests: readonly string[] | undefined; mayBeStale?: boolean }
-): 'same' | 'adopt' | 'anew' {
-  if (pin?.root === undefined) return 'adopt'
-  if (pin.replicas !== put.replicas || pin.lifetimeMs > 0) return 'anew'
-  if (includesFields(pin.metadata, { digests: put.digests }) && put.mayBeStale !== true) return 'same'
-  return mayAdopt(pin) ? 'adopt' : 'anew'
+/** Whether a pin has, or had before its removal, claims under the id of its ref. */
+export function hasOwnClaims(pin: { metadata: Metadata } | undefined): boolean {
+  if (pin === undefined) return false
+  const claims = claimsOf(pin.metadata)
+  return claims.hasOwnClaims || claims.uploads.length === 0
 }
 
-/** Metadata that leaves the pin's claims unchanged. */
-export function sameClaims(pin: PinNow): Record<string, string> {
-  return onlyFields(pin?.metadata ?? {}, ...PIN_CLAIM_FIELDS)
-}
-
-/**
- * Whether a pin can adopt another upload's claims: it already relies on adopted claims, and another id fits.
- */
-function mayAdopt({ metadata }: NonNullable<PinNow>): boolean {
-  const uploads = claimsOf(metadata).uploads.length
-  return uploads > 0 && uploads < UPLOADS_MAX
-}
-
-/** Metadata that makes a pin rely on these uploads, and ends the past ones. Its own claims stay. */
-function relyingOn(pin: PinNow, uploads: readonly string[], past: readonly string[]): Record<string, string> {
-  const before = claimsOf(pin?.metadata)
-  const hasOwnClaims = before.hasOwnClaims || (pin !== undefined && before.uploads.length === 0)
+/** Metadata that makes a pin rely on one upload or group, and ends the past ones. Its own claims stay. */
+function relyingOn(pin: PinNow, id: string, past: readonly string[]): Record<string, string> {
   return encodeFields({
-    uploads: uploads.slice(0, UPLOADS_MAX),
+    uploads: [id],
     pastUploads: pastField(past),
-    hasOwnClaims: hasOwnClaims || undefined
+    hasOwnClaims: hasOwnClaims(pin) || undefined
   })
 }
 
 function pastField(ids: readonly string[]): string[] | undefined {
-  return ids.length === 0 ? undefined : ids.slice(0, UPLOADS_MAX)
+  return ids.length === 0 ? undefined : [...new Set(ids)].slice(0, UPLOADS_MAX)
 }
 
-/** Metadata that adds this upload's claims to the pin. If the pin was removed, its earlier uploads end. */
+/**
+ * Metadata that makes a pin rely on this upload, and ends its earlier ones. If a record has given the upload
+ * up since an earlier attempt, the pin must claim anew.
+ */
 export function claimsWith(pin: PinNow, upload: string): Record<string, string> {
   const { uploads, past } = claimsOf(pin?.metadata)
-  if (pin?.root === undefined) return relyingOn(pin, [upload], [...uploads, ...past])
-  return relyingOn(pin, [upload, ...uploads], past)
+  const earlier = [...uploads, ...past]
+  if ((pin?.root === undefined ? earlier : past).includes(upload)) return claimsAnew(pin)
+  return relyingOn(
+    pin,
+    upload,
+    earlier.filter((id) => id !== upload)
+  )
+}
+
+/** The same claims, which also end these uploads. */
+export function withPastUploads(claims: MetadataByKey, ids: readonly string[]): Record<string, string> {
+  return withFields(claims, { pastUploads: pastField([...ids, ...claimsOf(claims).past]) })
+}
+
+/** Whether `claimsAnew` has made this metadata. */
+export function isClaimingAnew(claims: MetadataByKey): boolean {
+  return claimsOf(claims).uploads.length === 0
+}
+
+/** Turns the result of `claimsAnew` into the adoption of an upload that has claimed the same trees. */
+export function asAdoption(claims: MetadataByKey, upload: string): Record<string, string> {
+  return withFields(claims, { uploads: [upload], hasOwnClaims: undefined })
+}
+
+/** Whether the other side of a fork has ended an upload on which the pin relies. */
+export function hasEndedUploadOf(fork: NonNullable<PinNow>, pin: NonNullable<PinNow>): boolean {
+  const { past } = claimsOf(fork.metadata)
+  return claimsOf(pin.metadata).uploads.some((id) => past.includes(id))
+}
+
+/** The metadata of a pin that takes over the ending of its forks' claims. */
+export function withClaimsOfForks(
+  metadata: MetadataByKey,
+  forks: readonly NonNullable<PinNow>[]
+): Record<string, string> {
+  const { uploads } = claimsOf(metadata)
+  const live = forks.filter(({ root }) => root !== undefined)
+  const ids = live.flatMap((fork) => claimsOf(fork.metadata).uploads)
+  const replaced = ids.filter((id) => !uploads.includes(id) && claimGroupOf(id) === undefined)
+  return withFields(
+    withPastUploads(metadata, replaced),
+    live.some(hasOwnClaims) ? { hasOwnClaims: true } : {}
+  )
 }
 
 /** Like `claimsAnew`, for a removed pin that takes the place of its fork. The fork's uploads end too. */
@@ -122,7 +138,7 @@ export function groupOfPin(pin: PinNow): string | undefined {
 export function claimsInGroup(pin: PinNow, group: string): Record<string, string> {
   const { uploads, past } = claimsOf(pin?.metadata)
   const replaced = [...uploads, ...past].filter((id) => claimGroupOf(id) === undefined)
-  return relyingOn(pin, [claimGroupId(group)], replaced)
+  return relyingOn(pin, claimGroupId(group), replaced)
 }
 
 /** Whether a group's claims are the only ones that a pin has. */
