@@ -59,6 +59,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/claims/release-schedule.ts',
     'node/names/horizon.ts',
     'node/names/pins.ts',
+    'node/names/put-ids.ts',
     'node/names/state-pins.ts',
     'node/routes/batches.ts',
     'node/routes/buckets.ts',

@@ -186,6 +186,7 @@ export function apply(core: Core, event: CoreEvent, nowMs: number, dataMs: numbe
     case 'ref-archive-scanned':
     case 'ref-archive-damaged':
     case 'ref-wake':
+    case 'ref-gone':
     case 'ref-merge':
       return onRefEvent(core.refs, refContext(core, dataMs), event)
     case 'mirror':

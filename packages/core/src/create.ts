@@ -72,7 +72,13 @@ export function createCore(options: CoreOptions, nowMs: number): Core {
   const stored = options.refs ?? { network: NO_NETWORK, boot: 1, start: life, states: [] }
   const refs = createRefs(
     { ...stored, hasRoster },
-    { self: id, crypto, replicas: config.replicas, cacheMax: config.refCacheMax },
+    {
+      self: id,
+      crypto,
+      replicas: config.replicas,
+      cacheMax: config.refCacheMax,
+      dropRemovedPinsMs: config.dropRemovedPinsMs
+    },
     nowMs
   )
   const roster = refs.roster ?? (byInvite ? createNodeRoster() : undefined)

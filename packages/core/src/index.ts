@@ -397,6 +397,17 @@ export {
 } from './refs/rules/fork-retention.ts'
 export { checkInternalForksRetained, resolvesOtherForks, resolvingForks } from './refs/rules/forks.ts'
 export {
+  addGone,
+  type Dot,
+  dotText,
+  type GoneSet,
+  goneSetCodec,
+  goneSetOf,
+  isRunAhead,
+  RUN_BYTES,
+  RUN_PUTS_MAX
+} from './refs/rules/gone-set.ts'
+export {
   collectionHorizon,
   directClaimSequence,
   horizonWindowMs,
@@ -508,6 +519,7 @@ export {
   TRASH_NAME_PREFIX
 } from './refs/rules/system-names.ts'
 export type { UpdateOutcome } from './refs/rules/update.ts'
+export { dotsOf } from './refs/rules/void-pins.ts'
 export {
   newRefWriter,
   onRefWriter,

@@ -48,6 +48,8 @@ export function refContext({ holders, membership, bornMs }: Core, nowMs: number)
     isStarting,
     isAlive: (peer) => membership.table.known.get(peer)?.member.state === 'alive',
     hasArchive: (peer) => hasRefArchive(membership.table.known.get(peer)?.member.version ?? ''),
+    hasOlderMember: () =>
+      members(membership).some(({ state, version }) => state !== 'left' && !hasRefArchive(version)),
     isIdle: membership.idleness.isIdle,
     slackMs: requestSlackMs(membership.probing.roundTrips),
     isIsolated: isStarting && onlineMembers(holders).every((id) => id === membership.self)

@@ -43,6 +43,8 @@ export function startForkMerges(shell: InternalForksDeps, buckets: Buckets): () 
     trash: (name) => merge(shell, name, (fork) => mergeTrashEntry(shell, fork)),
     'replication-factor': (name) => merge(shell, name, (fork) => mergeReplicationFactor(shell, fork)),
     async pin(name) {
+      // Either side may be void, and the merge would make a new put of it.
+      await shell.refs.learnDroppedPins()
       await applyForkedRemoval(shell, await latest(shell, name))
       await merge(shell, name, (fork, current) => mergePinFork(shell, current, fork))
     },

@@ -5,6 +5,7 @@
  */
 import { createRandom, type Random } from '../machine/random.ts'
 import { destructiveEpisodesOf } from './destructive-episodes.ts'
+import { droppedPins } from './drop-episodes.ts'
 import { type Draws, doWork, type Episode, OVERLAP_GAPS_MS } from './episode-parts.ts'
 import { episodesOf } from './episodes.ts'
 import { mirrorEpisodesOf } from './mirror-episodes.ts'
@@ -25,6 +26,8 @@ import { drawFrom, type Weighted } from './weighted.ts'
 const EPISODES = 4
 /** The share of the plans that get one more episode, with a mirror. Full disks have no space for one. */
 const MIRROR_SHARE = 0.15
+/** The share of the plans of private networks that end with the drop of removed pins. */
+const DROP_SHARE = 0.3
 /** The share of the kinds of work that a seed uses. */
 const WORK_SHARE = 0.6
 /** Objects below 16 KiB travel with their commit, those up to 128 KiB may, and larger ones never do. */
@@ -193,6 +196,8 @@ export function drawPlan(seed: number, episodes = EPISODES): Plan {
   )
   const hasMirror = episodes === EPISODES && createRandom(`${seed} mirror`).fraction() < MIRROR_SHARE
   if (hasMirror && network.fullPercent === undefined) steps.push(drawEpisode(mirrorEpisodesOf(network)))
+  const hasDrop = episodes === EPISODES && createRandom(`${seed} drop`).fraction() < DROP_SHARE
+  if (hasDrop && network.kind === 'private') steps.push(drawEpisode([[1, droppedPins]]))
   return {
     seed,
     network,

@@ -95,7 +95,12 @@ export const DATA_DEFAULTS = {
   /** Claims and tombstones on a block from which further pins share one claim (`claims/pool.ts`). */
   crowdedClaims: 256,
   /** Recent or expiring pins and removed names that stay in memory, at about 10 KiB each. */
-  refCacheMax: 2_048
+  refCacheMax: 2_048,
+  /**
+   * Time after which the record of a removed pin is dropped, and an expired pin is removed. Safety does not
+   * depend on it. It lets sleeping nodes learn the removal first, and claim groups release the pin.
+   */
+  dropRemovedPinsMs: 86_400_000
 }
 
 export type DataConfig = Readonly<typeof DATA_DEFAULTS>

@@ -47,5 +47,5 @@ export function mergeArchived(
       if (!CairnError.is(error)) throw error
     }
   }
-  return [...actions, { type: 'refs-merged', request, hasChanged }]
+  return [...actions, { type: 'refs-merged', request, hasChanged: hasChanged || table.voided.size > 0 }]
 }

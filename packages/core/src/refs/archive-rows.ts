@@ -2,7 +2,7 @@
 import type { PeerId } from '../base/block.ts'
 import { type ArchiveRow, DUE_AT_START } from './archive.ts'
 import { lifetimeEndMs } from './expiry.ts'
-import { REMOVED_MS } from './gc-state.ts'
+import { removalWaitMs } from './gc-state.ts'
 import type { LocalRef, Reading } from './local-ref.ts'
 import { shortHashOf } from './messages.ts'
 import { isBelowFloor } from './rules/catch-up.ts'
@@ -10,7 +10,7 @@ import type { KnownRef } from './rules/entry.ts'
 import { listingKeysOf } from './rules/listing-keys.ts'
 import { facetsOf } from './rules/meaning.ts'
 import { classOf } from './rules/partitions.ts'
-import { digestOf } from './table.ts'
+import { digestOf, type RefTable } from './table.ts'
 
 const NO_HASH = '0'.repeat(16)
 
@@ -39,12 +39,16 @@ export function settledRecord(local: LocalRef): KnownRef | undefined {
 }
 
 /** The due time of a state that has just changed. It may lie in the past. */
-export function firstDueMs(local: LocalRef, self: PeerId): number | undefined {
+export function firstDueMs(local: LocalRef, table: RefTable): number | undefined {
   const best = settledRecord(local)
   if (best === undefined) return DUE_AT_START
-  const { record, receipts } = best
-  if (record.root !== undefined) return record.lifetimeMs === 0 ? undefined : lifetimeEndMs(best, self)
+  const { record } = best
+  if (record.root !== undefined) return record.lifetimeMs === 0 ? undefined : lifetimeEndMs(best, table.self)
   // By then any learner may have become the collector.
-  const removedMs = receipts.get(self)?.timeMs ?? Math.min(...receipts.values().map(({ timeMs }) => timeMs))
-  return Math.min(removedMs + REMOVED_MS, Number.MAX_SAFE_INTEGER)
+  return Math.min(committedMs(best, table.self) + removalWaitMs(table), Number.MAX_SAFE_INTEGER)
+}
+
+/** The wall time of a commit, by this node's clock if it has voted. */
+export function committedMs({ receipts }: KnownRef, self: PeerId): number {
+  return receipts.get(self)?.timeMs ?? Math.min(...receipts.values().map(({ timeMs }) => timeMs))
 }

@@ -15,6 +15,8 @@ export interface ArchiveState<Context, Action> {
   writtenThrough: number
   /** The refs that were loaded for some work, and since when. */
   readonly woken: Map<string, number>
+  /** The pins in memory that were handed to the node for retirement, and when. */
+  readonly retiring: Map<string, number>
   /** Whether the removed names are in memory, for a catch-up or a departure. */
   removedNames: { type: 'archived'; loadAtMs: number } | { type: 'loading' } | { type: 'loaded' }
   isLeaving: boolean
@@ -26,6 +28,7 @@ export function createArchiveState<Context, Action>(cacheMax: number): ArchiveSt
     scans: new Map(),
     writtenThrough: 0,
     woken: new Map(),
+    retiring: new Map(),
     removedNames: { type: 'archived', loadAtMs: 0 },
     isLeaving: false
   }

@@ -3,11 +3,13 @@
  * with requests that every version answers. It is behind until that covers the directory, and so all names.
  * Each name then gets a floor (`rules/catch-up.ts`), and copying goes on for those that it still blocks.
  */
+
 import type { PeerId } from '../base/block.ts'
 import { onlineMembers } from '../placement/holders.ts'
 import { hasAllNames } from './archive-waking.ts'
 import { hasLostState } from './eligibility.ts'
 import { floorRenewals } from './floor-renewals.ts'
+import { hasRecords } from './local-ref.ts'
 import { ABSTAINED, isAbstention, type RefMessage, WITHOUT_PINS } from './messages.ts'
 import { isRecovery } from './rules/ballot.ts'
 import { floorOf, isBelowFloor, isCovered, openGroups, type Sources } from './rules/catch-up.ts'
@@ -225,7 +227,7 @@ export function onCopied(
 function storeCopiedRef(refs: Refs, context: RefContext, catchUp: CatchUp, id: string): void {
   const { table, roster, voter } = refs
   const local = knownRef(table, id)
-  if (local === undefined) return
+  if (local === undefined || !hasRecords(local)) return
   recordEpoch(catchUp, local.entry)
   const mayBeVoter = voter.isBehind && roster !== undefined && isListedEntry(local.entry)
   if (!local.stored && (mayBeVoter || isStoredBy(table, context.holders, id, table.self)))

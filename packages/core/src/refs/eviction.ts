@@ -9,8 +9,9 @@ import { firstDueMs, settledRecord } from './archive-rows.ts'
 import { visibleThrough } from './archive-scans.ts'
 import { needsAllNames, residenceRule } from './archive-waking.ts'
 import { wallTimeOf } from './expiry.ts'
-import { collectionOf } from './gc.ts'
+import { collectionOf, isRefCollector } from './gc.ts'
 import type { LocalRef } from './local-ref.ts'
+import { isRetiring, retirementMs } from './pin-retirement.ts'
 import { needsRenewal } from './reconfiguration-schedule.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { classOf } from './rules/partitions.ts'
@@ -22,8 +23,10 @@ import { digestOf, evictRef, REFS_MAX } from './table.ts'
 const IDLE_MS = 60_000
 /** Time for which a loaded ref stays while its work is unfinished, and the pause before the next try, ms. */
 const ATTEMPT_MS = 300_000
-/** Interval at which a pin that has expired is looked at again, ms. */
-const EXPIRED_MS = 86_400_000
+/** The pause is shorter if pins are to be dropped sooner, but not below this, ms. */
+const PAUSE_MS_MIN = 10_000
+/** Longest interval at which a pin is looked at again whose retirement is overdue, ms. */
+const OVERDUE_MS_MAX = 86_400_000
 /** Rows that one pass writes. More are due only while the files of an earlier release are converted. */
 const WRITES_MAX = 4_096
 
@@ -40,7 +43,7 @@ export function evictionTick(refs: Refs, context: RefContext): RefAction[] {
   const actions: RefAction[] = []
   for (const [id, changedMs] of table.archivable) {
     if (changedMs === undefined) table.archivable.set(id, nowMs)
-    if (refs.dirty.has(id) || busy.has(id)) continue
+    if (refs.dirty.has(id) || busy.has(id) || isRetiring(refs, id, nowMs)) continue
     const local = table.stored.get(id) as LocalRef
     const { entry, ballot, row } = local
     const best = settledRecord(local)
@@ -48,7 +51,7 @@ export function evictionTick(refs: Refs, context: RefContext): RefAction[] {
     const dueMs =
       isCurrent && best !== undefined
         ? reviewDueMs(refs, context, local, { best, wallMs })
-        : firstDueMs(local, table.self)
+        : firstDueMs(local, table)
     if (best === undefined) archiving.woken.delete(id)
     if (!isCurrent || dueMs !== row.dueMs) {
       if (actions.length < WRITES_MAX) actions.push(...persist(refs, local, undefined, { dueMs }))
@@ -92,10 +95,18 @@ function reviewDueMs(
   const wokenMs = woken.get(id)
   if (work === 'running' && wokenMs !== undefined && context.nowMs < wokenMs + ATTEMPT_MS) return savedMs
   woken.delete(id)
-  const firstMs = firstDueMs(local, refs.table.self)
+  const firstMs = firstDueMs(local, refs.table)
   if (work === 'none' && (firstMs === undefined || firstMs > wallMs)) return firstMs
-  if (work === 'none' && best.record.root === undefined) return undefined
-  const retryMs = Math.ceil(wallMs) + (work === 'none' ? EXPIRED_MS : ATTEMPT_MS)
+  const pauseMs = Math.min(ATTEMPT_MS, Math.max(PAUSE_MS_MIN, refs.table.dropRemovedPinsMs))
+  let retryMs = Math.ceil(wallMs) + pauseMs
+  if (work === 'none') {
+    const endMs = retirementMs(refs, best)
+    if (endMs === undefined) return undefined
+    // The other nodes then usually find the ref void, and need not write its row again.
+    const isCollector = isRefCollector(refs.gc, refs.table, context, best.record)
+    if (endMs > wallMs) return isCollector ? endMs : Math.min(endMs + pauseMs, Number.MAX_SAFE_INTEGER)
+    retryMs = Math.max(retryMs, Math.ceil(wallMs + Math.min(wallMs - endMs, OVERDUE_MS_MAX)))
+  }
   const latestMs = firstMs !== undefined && firstMs > wallMs ? Math.min(firstMs, retryMs) : retryMs
   return savedMs !== undefined && savedMs > wallMs && savedMs <= latestMs ? savedMs : latestMs
 }

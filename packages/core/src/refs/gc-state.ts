@@ -13,6 +13,10 @@ export const SCAN_MS = 2_000
  */
 export const REMOVED_MS = 300_000
 
+export function removalWaitMs({ dropRemovedPinsMs }: { dropRemovedPinsMs: number }): number {
+  return Math.min(REMOVED_MS, dropRemovedPinsMs)
+}
+
 export type RefGcAction =
   | { type: 'send'; to: PeerId; message: RefMessage }
   /** Write tombstones for everything that this record does not retain. Answer with `ref-collected`. */
@@ -35,10 +39,12 @@ export interface Progress {
   /** Progress: nothing yet, unretained roots collected (`kept`), or the current root as well (`expired`). */
   done: 'no' | 'kept' | 'expired'
   busy: boolean
+  /** The share of the memory for collections that it takes while it is busy. */
+  weight?: number
   /** Since when the name has waited for a collection or a poll. A later record inherits it. */
   queuedMs: number | undefined
   retryAtMs: number
-  /** Whether a removal has already waited in the archive. */
+  /** Whether a removal has waited, here or in the archive. */
   isDue?: boolean
 }
 

@@ -11,12 +11,13 @@ import {
   type Context,
   type Progress,
   progressOf,
-  REMOVED_MS,
   type RefGc,
   type RefGcAction,
+  removalWaitMs,
   SCAN_MS
 } from './gc-state.ts'
 import type { KnownRef } from './rules/entry.ts'
+import { decodePin } from './rules/meaning.ts'
 import type { RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
 import { onlineSlotLearners, type RefTable } from './table.ts'
@@ -24,6 +25,10 @@ import { refsToVisit } from './worklist.ts'
 
 /** Refs collected concurrently. Each may take 40 MB of memory. */
 const CONCURRENT_MAX = 2
+/** A pin of up to so many blocks counts as this share of one, because its time goes to round trips. */
+const SMALL_PIN = { blocksMax: 256, weight: 1 / 32 }
+/** Pause before the scan that follows a collection, ms. Those that end meanwhile share it. */
+const RESCAN_MS = 20
 /** Retry delay after a failure caused by offline nodes, ms. A guess. */
 const RETRY_MS = 60_000
 /** Concurrent expiry polls. */
@@ -55,8 +60,10 @@ export function refGcTick(state: RefGc, table: RefTable, context: Context): RefG
       if (forks.length === 0) state.worklist.ids.delete(id)
       continue
     }
-    if (record.root === undefined && progress.isDue !== true && nowMs < progress.sinceMs + REMOVED_MS)
-      continue
+    if (record.root === undefined) {
+      progress.isDue ||= nowMs >= progress.sinceMs + removalWaitMs(table)
+      if (!progress.isDue) continue
+    }
     if (progress.busy || nowMs < progress.retryAtMs) continue
     const needsPoll =
       expires && progress.done === 'kept' && isOver(state, table, best, nowMs) && !isPolled(state, id)
@@ -103,14 +110,20 @@ interface DueRef {
   queuedMs: number
 }
 
+function weightOf(record: RefRecord): number {
+  const blocks = decodePin(record)?.blocks ?? 0
+  return blocks > 0 && blocks <= SMALL_PIN.blocksMax ? SMALL_PIN.weight : 1
+}
+
 function startDue(state: RefGc, table: RefTable, context: Context, due: DueRef[]): RefGcAction[] {
   const actions: RefGcAction[] = []
-  let inFlight = [...state.seen.values()].filter(({ busy }) => busy).length
+  let inFlight = state.seen.values().reduce((sum, { busy, weight = 1 }) => sum + (busy ? weight : 0), 0)
   for (const { record, progress } of due.sort((a, b) => a.queuedMs - b.queuedMs)) {
     if (progress.done === 'no' ? inFlight >= CONCURRENT_MAX : state.polls.size >= POLLS_MAX) continue
     progress.queuedMs = undefined
     if (progress.done === 'no') {
-      inFlight++
+      progress.weight = weightOf(record)
+      inFlight += progress.weight
       progress.busy = true
       actions.push({ type: 'collect-ref', id: record.id, record, expired: false })
     } else actions.push(...startExpiryPoll(state, table, context, record))
@@ -146,7 +159,7 @@ export function onRefCollected(
   if (progress === undefined) return
   progress.busy = false
   // Others that were woken with it wait for their turn.
-  if (progress.isDue === true) state.pollAtMs = nowMs
+  if (progress.isDue === true) state.pollAtMs = Math.min(state.pollAtMs, nowMs + RESCAN_MS)
   if (progress.hash !== hash) return
   if (failed) progress.retryAtMs = nowMs + RETRY_MS
   else progress.done = expired ? 'expired' : 'kept'

@@ -39,6 +39,7 @@ import {
 } from './messages.ts'
 import { type KnownRef, knownAcknowledged, type RefEntryBytes, readEntry } from './rules/entry.ts'
 import { claimedRefId, type RefRecord } from './rules/record.ts'
+import { isVoid } from './rules/void-pins.ts'
 import { type RefTable, storedRef } from './table.ts'
 import type { Eligibility } from './voter-state.ts'
 
@@ -453,7 +454,7 @@ function verifyListed(
   reported: RefEntryBytes
 ): Listed | undefined {
   const [known] = readEntry(reported, table.network, table.crypto)
-  if (known === undefined) return undefined
+  if (known === undefined || isVoid(table.gone, known.record)) return undefined
   if (!knownAcknowledged(known)) return void addPending(listing, known.record)
   const listed = listedOf(known.record)
   verified.set(known.record.hash, listed)

@@ -15,8 +15,10 @@ import {
   recordsOf,
   writeEntry
 } from './rules/entry.ts'
+import type { GoneSet } from './rules/gone-set.ts'
 import type { RefReceipt } from './rules/receipt.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
+import { pruneEntry } from './rules/void-pins.ts'
 
 export interface LocalRef {
   readonly entry: RefEntry
@@ -116,3 +118,19 @@ function withVote({ id, best, rivals, forks }: RefEntry, vote: RefReceipt): RefE
 export function mayBeBehind({ entry, isUnconfirmed = false }: LocalRef): boolean {
   return isUnconfirmed && entry.rivals.length > 0
 }
+
+/** Forgets the void records of a pin, and a vote for one of them. Returns whether there were any. */
+export function pruneRef(gone: GoneSet, self: PeerId, local: LocalRef): boolean {
+  const { entry, ballot } = local
+  const hashes = pruneEntry(gone, entry).map(({ hash }) => hash)
+  if (hashes.length === 0) return false
+  local.digest = local.learners = undefined
+  if (hashes.includes(local.pendingVote?.hash ?? '')) local.pendingVote = undefined
+  if (!hashes.includes(ballot.vote?.hash ?? '')) return true
+  const voted = recordsOf(entry).flatMap(({ record, receipts }) => (receipts.has(self) ? record : []))
+  const last = voted.sort(compareRefs).at(-1)
+  ballot.vote = last && { epoch: last.epoch, sequence: last.sequence, hash: last.hash }
+  return true
+}
+
+export const hasRecords = ({ entry }: LocalRef): boolean => recordsOf(entry).length > 0

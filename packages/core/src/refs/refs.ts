@@ -38,6 +38,7 @@ import { onRefCollected, refGcDeadline, refGcTick } from './gc.ts'
 import { createRefGc } from './gc-state.ts'
 import { type ListAction, type ListContext, startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
+import { deleteVoided, dueRetirements, onGone } from './pin-retirement.ts'
 import { advanceUpdate, onRefused, onUpdatePersisted, onVote } from './proposer.ts'
 import { onEntryReply, onUnchanged, quorumReadTick, REJOIN_MS, startDraft, startRead } from './quorum-read.ts'
 import { dueReconfigurations } from './reconfiguration-schedule.ts'
@@ -52,6 +53,7 @@ import {
 import { createNodeRoster } from './roster.ts'
 import type { RefWant } from './rules/draft.ts'
 import type { KnownRef, RefEntry } from './rules/entry.ts'
+import { addGone, type GoneSet } from './rules/gone-set.ts'
 import { type RefRecord, refId } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import { updateDeadline } from './rules/update.ts'
@@ -101,6 +103,8 @@ export interface RefOptions {
   states: readonly Uint8Array[]
   /** With the refs that are loaded at once. They include all that are due at a start. */
   archive?: { port: RefArchive; loaded: readonly string[] } | undefined
+  /** The gone set, as far as it is on the disk. */
+  gone?: GoneSet | undefined
   /** The caller has checked `states` for damage, so their signatures are not verified again. */
   areStatesVerified?: boolean
   /** Ids of refs whose files were damaged. Any has the same effect as `restored`. */
@@ -118,7 +122,10 @@ export interface RefOptions {
 
 export function createRefs(
   options: RefOptions,
-  { cacheMax = 0, ...table }: Pick<RefTable, 'self' | 'crypto' | 'replicas'> & { cacheMax?: number },
+  {
+    cacheMax = 0,
+    ...table
+  }: Pick<RefTable, 'self' | 'crypto' | 'replicas'> & { cacheMax?: number; dropRemovedPinsMs?: number },
   nowMs: number
 ): Refs {
   const directory = directoryOf(options, table, nowMs)
@@ -150,6 +157,7 @@ export function createRefs(
     renewals: new Map(),
     toReconfigure: createRefWorklist()
   }
+  addGone(refs.table.gone, options.gone ?? [])
   for (const state of options.states) {
     const merged = loadRef(refs.table, state, options.areStatesVerified)
     if (merged !== undefined) persistSoon(refs, { nowMs }, merged)
@@ -247,6 +255,8 @@ export function onRefEvent(refs: Refs, outer: RefContext, event: RefEvent): RefA
     case 'ref-wake':
       wakeRefs(refs, context, event.ids)
       return []
+    case 'ref-gone':
+      return onGone(refs, context, event.added)
     case 'ref-merge':
       return mergeArchived(refs, context, event)
   }
@@ -415,8 +425,9 @@ export function refsTick(refs: Refs, outer: RefContext): RefAction[] {
     if (friends !== undefined && nowMs >= refs.startedMs + REJOIN_MS) recordDowntime(friends, RENEW_POLL_MS)
     actions.push(...dueReconfigurations(refs, context))
     if (refs.table.archive?.isAvailable() === true) {
-      actions.push(...evictionTick(refs, context))
-      actions.push({ type: 'tend-archive', view: archiveView(refs, context) })
+      const retired = dueRetirements(refs, context)
+      actions.push(...deleteVoided(refs), ...evictionTick(refs, context))
+      actions.push({ type: 'tend-archive', view: archiveView(refs, context), retired })
     }
     const { standing } = context.holders
     for (const peer of refs.loads.keys()) if (!standing.has(peer)) forgetLoad(refs.loads, peer)

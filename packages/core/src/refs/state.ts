@@ -24,9 +24,11 @@ import { isListed } from './rules/directory.ts'
 import type { Draft, RefWant } from './rules/draft.ts'
 import { flagForks, type KnownRef, type RefEntry, type RefEntryBytes } from './rules/entry.ts'
 import { isUnanimous } from './rules/finality.ts'
+import type { GoneSet } from './rules/gone-set.ts'
 import { compareRefs, type RefRecord } from './rules/record.ts'
 import type { Counter } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
+import { withoutVoid } from './rules/void-pins.ts'
 import {
   activateRef,
   applyRecords,
@@ -69,6 +71,8 @@ export type RefEvent =
   | { type: 'ref-archive-damaged' }
   /** These archived refs are due, or their partition needs work. */
   | { type: 'ref-wake'; ids: readonly string[] }
+  /** These puts have been added to the gone set on the disk. */
+  | { type: 'ref-gone'; added: GoneSet }
   /** A peer's entries of refs whose archived states differ. `refs-merged` answers. */
   | { type: 'ref-merge'; request: number; entries: readonly RefEntryBytes[] }
 
@@ -88,8 +92,12 @@ export type RefAction =
    * write may be delayed. With `barrier`, all earlier states of all refs must be durable by then, too.
    */
   | ({ type: 'persist-ref'; awaited: boolean; barrier?: boolean } & RefWrite)
-  /** Periodic. Wake the refs that are due, and compare archives. @param view see `archiveView` */
-  | { type: 'tend-archive'; view: string }
+  /**
+   * Periodic. Wake the refs that are due, and compare archives.
+   * @param view see `archiveView`
+   * @param retired removals whose puts may enter the gone set, and expired pins that are to be removed
+   */
+  | { type: 'tend-archive'; view: string; retired: readonly RefRecord[] }
   | { type: 'refs-merged'; request: number; hasChanged: boolean }
   /**
    * Store the boot counter and the voter state once all earlier ref writes are durable, and answer
@@ -199,6 +207,8 @@ export interface RefContext {
   isAlive?(peer: PeerId): boolean
   /** False for a peer of `OLDEST_RELEASE`. */
   hasArchive?(peer: PeerId): boolean
+  /** Whether the member table has such a peer, online or not. */
+  hasOlderMember?(): boolean
   /** What to add to timeouts because the nodes are far apart. */
   slackMs?: number
   /** This node has no work (`../membership/idle.ts`). */
@@ -240,7 +250,7 @@ function writeOf(refs: Refs, local: LocalRef, due?: { dueMs: number | undefined 
   activateRef(table, local)
   local.row = undefined
   if (!table.archivable.has(id)) return write
-  const row = rowOf(table, local, due === undefined ? firstDueMs(local, table.self) : due.dueMs)
+  const row = rowOf(table, local, due === undefined ? firstDueMs(local, table) : due.dueMs)
   local.row = { token: write.token, digest: row.digest, dueMs: row.dueMs }
   return { ...write, row }
 }
@@ -314,8 +324,9 @@ export function mergeRecords(
 export function learnRecords(
   refs: Refs,
   local: LocalRef,
-  records: readonly KnownRef[]
+  received: readonly KnownRef[]
 ): RefAction[] | undefined {
+  const records = withoutVoid(refs.table.gone, received)
   const before = local.entry.best?.record
   const forks = local.entry.forks.length
   const hasRestoredVote = restoreVote(refs, local, records)
@@ -366,6 +377,6 @@ export function mergePushedEntry(
 
 /** Verifies a peer's entry. Only in a private network is the peer trusted on which records are forks. */
 function readPeerEntry({ table, roster }: Refs, entry: RefEntryBytes): KnownRef[] {
-  const records = verifyEntry(table, entry)
-  return roster === undefined ? records : flagForks(records)
+  const records = withoutVoid(table.gone, verifyEntry(table, entry))
+  return roster === undefined ? [...records] : flagForks(records)
 }

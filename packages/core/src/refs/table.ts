@@ -6,6 +6,7 @@
 
 import type { PeerId } from '../base/block.ts'
 import { toHex } from '../base/bytes.ts'
+import { DEFAULTS } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
@@ -20,7 +21,7 @@ import {
 import { votersIn } from '../placement/seating.ts'
 import { linkSiblings, nodesOfPerson, type Persons } from '../seats/persons.ts'
 import type { RefArchive } from './archive.ts'
-import { joinStates, type LocalRef, type Reading, readState } from './local-ref.ts'
+import { hasRecords, joinStates, type LocalRef, pruneRef, type Reading, readState } from './local-ref.ts'
 import { newBallot } from './rules/ballot.ts'
 import { isListedEntry, isRegistrar } from './rules/directory.ts'
 import {
@@ -33,10 +34,12 @@ import {
   readEntry,
   recordsOf
 } from './rules/entry.ts'
+import type { GoneSet } from './rules/gone-set.ts'
 import { recordType } from './rules/meaning.ts'
 import { isArchivable, type RefPartition } from './rules/partitions.ts'
 import { claimedRefId, ELECTORATE_MAX, ELECTORATE_MIN, type RefRecord, refSlot } from './rules/record.ts'
 import { votersOf } from './rules/update.ts'
+import { isVoid } from './rules/void-pins.ts'
 
 /**
  * Current names that one node stores, at about 2 KiB of memory each. As many pins and removed names may be in
@@ -66,6 +69,8 @@ export interface RefTable {
   readonly directoryId?: string | undefined
   /** The nodes that are proven to be siblings. They store each other's refs. */
   readonly persons: Persons
+  /** The time after which a removed pin is dropped, and an expired one removed, ms. */
+  readonly dropRemovedPinsMs: number
   /** Without one, all refs stay in memory. */
   readonly archive?: RefArchive | undefined
   /** The stored refs that are in memory: all current names, and the other refs while they are in use. */
@@ -77,6 +82,10 @@ export interface RefTable {
   readonly archivable: Map<string, number | undefined>
   readonly cold: Lru<string, LocalRef>
   readonly read: Map<string, LocalRef>
+  /** The puts of dropped pins. Only bits that are durable on this node. */
+  readonly gone: GoneSet
+  /** The refs whose stored states were found to be void, and are still to be deleted. */
+  readonly voided: Set<string>
   /** Ref ids by the hashes of recent records. */
   readonly recent: Map<string, string>
   /** Incremented on each change of a carried ref. */
@@ -88,15 +97,20 @@ export interface RefTable {
 }
 
 export function createRefTable(
-  options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId' | 'archive'>
+  options: Pick<RefTable, 'self' | 'network' | 'crypto' | 'replicas' | 'directoryId' | 'archive'> & {
+    dropRemovedPinsMs?: number
+  }
 ): RefTable {
   return {
+    dropRemovedPinsMs: DEFAULTS.dropRemovedPinsMs,
     ...options,
     persons: new Map(),
     stored: new Map(),
     archivable: new Map(),
     cold: createLru({ max: COLD_REFS_MAX }),
     read: new Map(),
+    gone: new Map(),
+    voided: new Set(),
     recent: new Map(),
     version: 0,
     changes: [],
@@ -112,9 +126,22 @@ export function createRefTable(
 export function loadRef(table: RefTable, bytes: Uint8Array, isVerified = false): LocalRef | undefined {
   const filed = readState(bytes, isVerified ? trusting(table) : table)
   const archived = table.archive?.read(filed.entry.id)
-  const local = archived && readState(joinStates(bytes, archived.bytes, trusting(table)), trusting(table))
+  // A void removal would outrank the proposal of a later pin.
+  const isValid = archived !== undefined && survivesPruning(table, readState(archived.bytes, trusting(table)))
+  if (!isValid && !survivesPruning(table, filed)) return undefined
+  const local = isValid
+    ? readState(joinStates(bytes, archived.bytes, trusting(table)), trusting(table))
+    : undefined
+  if (local !== undefined) pruneRef(table.gone, table.self, local)
   addRef(table, local ?? filed)
   return local
+}
+
+/** Prunes a stored state. If nothing is left of it, it is to be deleted. */
+export function survivesPruning(table: RefTable, local: LocalRef): boolean {
+  if (!pruneRef(table.gone, table.self, local) || hasRecords(local)) return true
+  table.voided.add(local.entry.id)
+  return false
 }
 
 /** For states that were verified before they were stored, and have a checksum. */
@@ -143,6 +170,7 @@ function coldRef(table: RefTable, id: string): LocalRef | undefined {
   const archived = cached === undefined ? table.archive?.read(id) : undefined
   if (archived === undefined) return cached
   const local = readState(archived.bytes, trusting(table))
+  if (!survivesPruning(table, local)) return undefined
   local.row = { token: 0, digest: archived.digest, dueMs: archived.dueMs }
   local.isCold = true
   table.cold.set(id, local)
@@ -196,6 +224,8 @@ export function refusalOf(table: RefTable, record: RefRecord): CairnError | unde
       hint: 'try again; if it lasts, the log of the node has the cause'
     })
   }
+  if (isVoid(table.gone, record))
+    return new CairnError('NOT_FOUND', 'nothing was changed: the pin has been removed')
   const isArchived = archive !== undefined && (root === undefined || recordType(record) === 'pin')
   if (id === directoryId || (stored.has(id) && (isArchived || !archivable.has(id)))) return undefined
   if (!isArchived && nameCount(table) >= REFS_MAX) {
@@ -267,7 +297,7 @@ export function dropRef(table: RefTable, id: string): void {
   table.order = undefined
 }
 
-function recordChange(table: RefTable, id: string): void {
+export function recordChange(table: RefTable, id: string): void {
   table.changes[table.version++ % CHANGES_MAX] = id
   if (table.archive === undefined) return
   const entry = table.stored.get(id)?.entry
@@ -298,6 +328,7 @@ export function storedIds(table: RefTable): readonly string[] {
 export function applyRecords(table: RefTable, local: LocalRef, records: readonly KnownRef[]): boolean {
   const changed = mergeEntry(local.entry, records, local.ballot.vote?.hash)
   if (changed) local.digest = local.learners = undefined
+  if (changed) pruneRef(table.gone, table.self, local)
   for (const { record } of records) {
     table.recent.set(record.hash, record.id)
     evictOldest(table.recent, RECENT_MAX)

@@ -13,6 +13,7 @@ import { decideVote, type Proposal, type VoteDecision } from './rules/ballot.ts'
 import { type KnownRef, recordsOf, writeEntry } from './rules/entry.ts'
 import { type RefReceipt, signVote } from './rules/receipt.ts'
 import { compareRefs, isAcknowledged, type RefRecord } from './rules/record.ts'
+import { isVoid } from './rules/void-pins.ts'
 import {
   type AfterPersist,
   type LoopbackContext,
@@ -48,13 +49,14 @@ export function considerProposal(
   const [first, ...chain] = records as [KnownRef, ...KnownRef[]]
   const { record } = first
   if (!record.voters.some((group) => group.includes(table.self))) return []
+  if (isVoid(table.gone, record)) return []
   const local = ensureRef(table, record.id, true)
   const merged = mergeRecords(refs, context, local, records)
   const request = { from, token, proposal: { record, chain } }
   const answered = afterCheck(refs, context, {
     eligibility: (later) => rollbackCheckIn(refs, later, record.voters),
     respond: (later, isChecked) =>
-      table.stored.get(record.id) === local
+      table.stored.get(record.id) === local && !isVoid(table.gone, record)
         ? answerProposal(refs, later, local, { ...request, isChecked })
         : []
   })

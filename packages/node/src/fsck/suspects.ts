@@ -91,7 +91,7 @@ function nameFinder(shell: SuspectsDeps, names: readonly Retention[]) {
     const { names: all } = await listRecords(shell, undefined, { owner })
     return pinsByUpload(all.filter(({ trees }) => trees.length === 0))
   }
-  /** The records of removed pins accumulate for ever, so only those are listed that may have a claim. */
+  /** The records of removed pins may be many, so only those are listed that may have a claim. */
   const pinOfUpload = async (owner: PeerId, id: string): Promise<Retention | undefined> => {
     const upload = `${owner} ${id}`
     if (byUpload.has(upload)) return byUpload.get(upload)

@@ -11,6 +11,7 @@ import { asCairnError } from '../base/errors.ts'
 import { makeDirectory, syncDirectory, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import type { BlockBacklog } from './block-backlog.ts'
+import { type GoneFiles, openGoneFiles } from './gone-files.ts'
 import type { ArchiveStore } from './ref-archive.ts'
 import { createRefJournal, DROPPED, LOG_ID } from './ref-journal.ts'
 import { writeChecksummed } from './ref-manifest.ts'
@@ -29,6 +30,7 @@ type State = Pick<RefWrite, 'bytes'> & Partial<Archiving>
 
 export interface RefFiles {
   readonly archive: ArchiveStore
+  readonly gone: GoneFiles
   /** The loaded state, for the core. */
   readonly options: RefOptions
   /** Resolves once these bytes, or later ones of the same ref, are durable. */
@@ -72,6 +74,7 @@ export async function openRefFiles(
 ): Promise<RefFiles> {
   const directory = join(home, 'refs')
   await makeDirectory(directory)
+  const gone = await openGoneFiles(directory, log)
   const { options, replayed, write, archive } = await loadRefDirectory(directory, { network, crypto, log })
   backlog.add('', replayed.blocks)
   await backlog.flush()
@@ -175,8 +178,9 @@ export async function openRefFiles(
   }
   if (hasBlocks) later(BEHIND_MS)
   return {
-    options,
+    options: { ...options, gone: gone.all() },
     archive,
+    gone,
     flush,
     onArchived(listener) {
       onArchived = listener

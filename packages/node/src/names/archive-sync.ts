@@ -138,6 +138,7 @@ async function compare(state: RefsState, peer: PeerId) {
     if (answer === undefined) throw new CairnError('UNREACHABLE', `${shell.nameOf(peer)} is still starting`)
     return decode(query.response, answer)
   }
+  await state.catchUpOnDrops?.()
   const exchange = async (ids: string[]): Promise<boolean> => {
     const answer = await call(EXCHANGE, { ids, entries: entriesToExchange(shell.core.refs, ids) })
     const merged = await ask<'refs-merged'>(state, { type: 'ref-merge', entries: answer.entries })

@@ -15,7 +15,7 @@ type WakingDeps = Pick<Shell, 'core' | 'dispatch' | 'eventsProcessed' | 'usable'
 /** Refs that are loaded in one step, which takes about 20 ms. */
 const BATCH = 256
 /** Refs that one job may have loaded for work that is still running. */
-const WOKEN_MAX = 1_024
+const WOKEN_MAX = 2_048
 const POLL_MS = 250
 /** Partitions between two yields to the event loop. */
 const SLICE = 1_024

@@ -1,6 +1,5 @@
 /** Updates of a pin's ref, by compare-and-swap. */
 
-import { randomBytes } from 'node:crypto'
 import { recordCids } from '@cairn/blocks'
 import {
   asAdoption,
@@ -62,8 +61,6 @@ export type PinUpdatesDeps = CopyCheckDeps &
 
 /** Attempts at a compare-and-swap. */
 const TRIES_MAX = 5
-/** The id of a put need only differ from those of the pin's other puts. */
-const PUT_ID_BYTES = 4
 
 export interface PinsState {
   shell: PinUpdatesDeps
@@ -118,7 +115,7 @@ export async function change<Unchanged extends Pin | undefined>(
         result.claims = asAdoption(result.claims, upload)
         unused.push(upload)
       }
-      const request = { ...requestOf(result, now), anew: true }
+      const request = { ...requestOf(shell, result, now), anew: true }
       if (result.isJoining) await shell.refs.set(name, { ...request, settle: true }, shell.claimer)
       else await setPinRef(shell, name, request)
     } catch (error) {
@@ -217,14 +214,18 @@ async function flagSiblings(shell: PinUpdatesDeps, first: RefRecordView): Promis
   })
 }
 
-export function requestOf(next: Next, now: RefRecordView | undefined): RefRequest {
+export function requestOf(
+  { refs }: Pick<Shell, 'refs'>,
+  next: Next,
+  now: RefRecordView | undefined
+): RefRequest {
   const { pin, digests, claims, isPut = false } = next
   const sequence = now?.sequence ?? 0
   const { root, replicas, lifetimeMs } = pin
   const hasSiblings = decodePin(now)?.hasSiblings
   const damage = now?.root === undefined ? {} : onlyFields(now.metadata, 'damage', 'acceptedLosses')
   const isNewPut = isPut || now?.root === undefined
-  const added = isNewPut ? [{ sequence: sequence + 1, id: randomBytes(PUT_ID_BYTES).toString('hex') }] : []
+  const added = isNewPut ? [{ sequence: sequence + 1, id: refs.newPutId() }] : []
   const metadata = {
     ...metadataOf(pin, digests),
     ...claims,

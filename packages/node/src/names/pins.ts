@@ -120,7 +120,11 @@ function isUnknownLocally({ core, claimer, crypto }: PinsDeps, root: CID): boole
 /** Creates a root's first pin without a read before the vote. Returns false if there is one. */
 async function addFirst({ refs, claimer }: PinsDeps, next: Next): Promise<boolean> {
   try {
-    await refs.set(`${next.pin.root.toV1()}`, { ...requestOf(next, undefined), settle: true }, claimer)
+    await refs.set(
+      `${next.pin.root.toV1()}`,
+      { ...requestOf({ refs }, next, undefined), settle: true },
+      claimer
+    )
     return true
   } catch (error) {
     if (CairnError.is(error, 'REF_STALE') || CairnError.is(error, 'REF_CONFLICT')) return false

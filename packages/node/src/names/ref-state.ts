@@ -42,10 +42,17 @@ export interface RefsState {
   /** Pending requests to the core, by id. */
   waiting: Map<number, Waiting>
   nextRequest: number
+  /** See `GoneSync.catchUp`. Listings and comparisons wait for it. */
+  catchUpOnDrops?: () => Promise<void> | undefined
 }
 
 /** Sends a request to the core, and resolves with the answering action of type `T`. */
 export function ask<T extends RefAction['type']>(state: RefsState, query: CoreRequest): Promise<ActionOf<T>> {
+  const waiting = query.type === 'ref-list' && query.isLocal !== true ? state.catchUpOnDrops?.() : undefined
+  return waiting === undefined ? submit<T>(state, query) : waiting.then(() => submit<T>(state, query))
+}
+
+function submit<T extends RefAction['type']>(state: RefsState, query: CoreRequest): Promise<ActionOf<T>> {
   state.shell.usable()
   const request = state.nextRequest++
   const { promise, resolve, reject } = Promise.withResolvers<RefAction>()

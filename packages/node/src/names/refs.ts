@@ -26,9 +26,12 @@ import { createArchiveSync } from './archive-sync.ts'
 import { createArchiveWaking } from './archive-waking.ts'
 import { servePauses } from './commit-pauses.ts'
 import { finalEntry, finalRecord, finalRecords, isAbsent } from './final-records.ts'
+import { createGoneSync } from './gone-sync.ts'
 import { fenceUpload, raiseHorizon } from './horizon.ts'
 import { latestNames, namesIn, recordsIn } from './listing.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
+import { createPinRetirement } from './pin-retirement.ts'
+import { createPutIds } from './put-ids.ts'
 import { createRenewals } from './reconfiguration.ts'
 import { getRef } from './ref-reads.ts'
 import { type ActionOf, ask, type RefsComponents, type RefsState } from './ref-state.ts'
@@ -99,6 +102,8 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
       await sync.compareWith(peer)
     },
     checkArchive: (signal) => repair.checkNow(signal),
+    learnDroppedPins: () => goneSync.exchangeWithAll(),
+    newPutId: createPutIds(shell),
     local(ref) {
       const record = bestRef(shell.core.refs, refId(ref, shell.crypto.sha256))
       if (record !== undefined && !views.has(record)) views.set(record, recordView(shell, record))
@@ -113,6 +118,8 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
       }
       if (action.type === 'renew-ref') background(shell, renew(action))
       else if (action.type === 'tend-archive') {
+        retire(action.retired)
+        goneSync.tend()
         waking.tend(action.view)
         sync.tend()
         repair.tend()
@@ -146,6 +153,9 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
   const waking = createArchiveWaking(shell, files.archive)
   const sync = createArchiveSync(state)
   const repair = createArchiveRepair(shell, files.archive)
+  const goneSync = createGoneSync(state)
+  const retire = createPinRetirement(state)
+  state.catchUpOnDrops = goneSync.catchUp
   files.onArchived((token) => shell.dispatch({ type: 'ref-archived', token }))
   return refs
 }

@@ -131,6 +131,10 @@ export interface NodeRefs {
   shareArchive(peer: PeerId): Promise<void>
   /** Verifies and repairs all stored pins and removed names. */
   checkArchive(signal?: AbortSignal): Promise<void>
+  /** Resolves once this node knows the drops that any online node does. @throws CairnError UNREACHABLE */
+  learnDroppedPins(): Promise<void>
+  /** An id for a put of a pin, which no other put has. */
+  newPutId(): string
   /** The latest committed record that this node knows. */
   local(ref: RefName): RefRecordView | undefined
   /** Writes a record with the same value and the next configuration of voters. */

@@ -1,5 +1,5 @@
 /**
- * The puts of a pin, as in an observed-remove set. Each put or `pin add` adds a random id to the record, and
+ * The puts of a pin, as in an observed-remove set. Each put or `pin add` adds a unique id to the record, and
  * all later records inherit it, also a removal. A record has thus seen exactly the puts that it lists. Ranks
  * cannot show that, because a pin is created and updated without a quorum, and all its records have one root.
  */
@@ -14,6 +14,12 @@ const PUTS_MAX = 16
 
 export function putsOf(record: { metadata: Metadata } | undefined): readonly PinPut[] {
   return pinMeaningOf(record?.metadata).puts ?? []
+}
+
+/** Whether no earlier record of the ref can have a put that this one lacks. */
+export function listsAllPuts(record: { metadata: Metadata }): boolean {
+  const puts = putsOf(record)
+  return puts.length < PUTS_MAX && firstSequenceOf(puts) === 1
 }
 
 const isSamePut = (a: PinPut, b: PinPut): boolean => a.sequence === b.sequence && a.id === b.id
