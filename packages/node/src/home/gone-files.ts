@@ -1,6 +1,7 @@
 /**
- * The gone set on the disk (`refs/rules/gone-set.ts` in the core), in up to 256 checksummed files by the first
- * byte of the run. A damaged file counts as empty: a missing bit proves nothing, and every node has the set.
+ * The gone set on the disk (`refs/rules/gone-set.ts` in the core), in up to 256 checksummed files by the
+ * first byte of the run. A damaged file counts as empty: a missing bit proves nothing, and every node has
+ * the set.
  */
 import { hash } from 'node:crypto'
 import { join } from 'node:path'

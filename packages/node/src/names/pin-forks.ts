@@ -10,7 +10,7 @@ import {
   encodeFields,
   facetsOf,
   groupOfPin,
-  hasEndedUploadOf,
+  hasReplacedUploadOf,
   haveSameFields,
   isRemovedByFork,
   isUnseenPut,
@@ -53,7 +53,7 @@ export async function mergePinFork(shell: ForkPinDeps, current: RefView, fork: R
   const lifetimeMs = longerLifetime(ours.lifetimeMs, theirs.lifetimeMs)
   // The other side may have replaced the claims that a repeated record still lists.
   const hasStaleClaims =
-    hasEndedUploadOf(fork, current) ||
+    hasReplacedUploadOf(fork, current) ||
     (decodePin(current)?.isRestated === true && !haveSameFields(fork.metadata, current.metadata, 'uploads'))
   if (replicas !== ours.replicas || lifetimeMs !== ours.lifetimeMs || hasStaleClaims)
     await createPins(shell).pinStored(root, omitUndefined({ name, replicas, lifetimeMs, mustExist: true }))

@@ -151,14 +151,14 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
     const replicas = Math.max(pin.replicas, before?.replicas ?? 1)
     const createdMs = before?.createdMs ?? pin.createdMs
     const merged = { ...pin, replicas, createdMs } // a put never expires, even if the earlier pin did
-    const keepsOwnClaims = before !== undefined && hasOwnClaims(now)
-    if (keepsOwnClaims && now !== undefined) {
+    const retainsOwnClaims = before !== undefined && hasOwnClaims(now)
+    if (retainsOwnClaims && now !== undefined) {
       const roots = rootsOfView(now).filter((root) => root.equals(pin.root) || root.equals(pin.digests))
       await checkCopies(shell, now, { roots, replicas: before.replicas })
     }
     // The upload has claimed no digest record of an earlier put.
     const isCovered = replicas === pin.replicas && (digests ?? []).every((cid) => cid === `${pin.digests}`)
-    const adopts = isCovered && !keepsOwnClaims
+    const adopts = isCovered && !retainsOwnClaims
     if (adopts) adopted ??= uploads.adopt(pin.upload)
     const id = await adopted
     const claims =

@@ -91,7 +91,7 @@ export function asAdoption(claims: MetadataByKey, upload: string): Record<string
 }
 
 /** Whether the other side of a fork has ended an upload on which the pin relies. */
-export function hasEndedUploadOf(fork: NonNullable<PinNow>, pin: NonNullable<PinNow>): boolean {
+export function hasReplacedUploadOf(fork: NonNullable<PinNow>, pin: NonNullable<PinNow>): boolean {
   const { past } = claimsOf(fork.metadata)
   return claimsOf(pin.metadata).uploads.some((id) => past.includes(id))
 }
