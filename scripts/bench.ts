@@ -19,6 +19,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   'large-bucket':
     'disk, CPU and memory of small objects [--objects N] [--clients N] [--keep] [--now] [--bulk]',
   mark: 'cost of the mark before a deletion [--only store,bucket,friends] [--blocks N] [--homes DIR]',
+  pins: 'start, memory, traffic and requests with many pins [--only PARTS] [--pins SIZES] [--homes DIR]',
   backup: 'backups, beside restic [--rounds N] [--only INPUTS] [--earlier PATH] [--folders PATHS] [--docs]',
   blockstore: 'Helia on three nodes, beside blockstore-fs [--files N] [--rounds N] [--docs]',
   libp2p: 'what each speed patch of libp2p saves, simulated',
@@ -29,7 +30,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
-const ISOLATED = ['compare', 's3', 'sites', 'soak', 'backup', 'mark']
+const ISOLATED = ['compare', 's3', 'sites', 'soak', 'backup', 'mark', 'pins']
 
 const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')

@@ -292,6 +292,7 @@ export {
 } from './refs/archive-comparison.ts'
 export { rowOfState } from './refs/archive-damage.ts'
 export { entriesToExchange } from './refs/archive-merge.ts'
+export { rowOf } from './refs/archive-rows.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { barredRefs, canVote, catchingUp } from './refs/eligibility.ts'
@@ -300,7 +301,15 @@ export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
 export type { RefSelection } from './refs/listing.ts'
-export { checkRefState, joinStates, type Reading, recordsInState } from './refs/local-ref.ts'
+export {
+  checkRefState,
+  joinStates,
+  type LocalRef,
+  type Reading,
+  readState,
+  recordsInState,
+  stateBytes
+} from './refs/local-ref.ts'
 export { REF_PAGE } from './refs/messages.ts'
 export { quorumCount } from './refs/quorum-count.ts'
 export { knowEveryName, mayBeSuperseded } from './refs/quorum-list.ts'

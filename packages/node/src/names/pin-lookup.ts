@@ -3,7 +3,7 @@
  * until it is removed. The first pin is named by the CID, the others by the CID and their label's hash. The
  * first records whether there are others, so one lookup is usually enough.
  */
-import { CairnError, decodePin, groupOfPin, LISTING_KEYS, toHex, toUtf8 } from '@cairn/core'
+import { CairnError, type Crypto, decodePin, groupOfPin, LISTING_KEYS, toHex, toUtf8 } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../api/node.ts'
 import type { RefRecordView } from '../api/refs.ts'
@@ -44,6 +44,12 @@ export interface PinLocations {
   all(root: CID): Promise<LocatedPin[]>
 }
 
+/** The name of a pin that is not the first of its root. */
+export function siblingPinName(cid: string, label: string | undefined, sha256: Crypto['sha256']): string {
+  const hash = label === undefined ? NO_BYTES : sha256(toUtf8(label)).subarray(0, LABEL_HASH_BYTES)
+  return `${cid}~${toHex(hash)}`
+}
+
 export function pinLocations({
   claimer,
   refs,
@@ -52,10 +58,8 @@ export function pinLocations({
   const { id: owner } = claimer
   const get = (name: string) => refs.get({ owner, name })
   const getUnexpired = async (name: string) => await removedIfExpired({ refs }, await get(name))
-  const nameOf = (root: CID, label: string | undefined): string => {
-    const hash = label === undefined ? NO_BYTES : crypto.sha256(toUtf8(label)).subarray(0, LABEL_HASH_BYTES)
-    return `${root.toV1()}~${toHex(hash)}`
-  }
+  const nameOf = (root: CID, label: string | undefined): string =>
+    siblingPinName(`${root.toV1()}`, label, crypto.sha256)
   const all = async (root: CID): Promise<LocatedPin[]> => {
     const listed = await refs.list(owner, { keys: [LISTING_KEYS.named(`${root.toV1()}`)] })
     return listed.flatMap(located).filter(({ pin }) => pin.root.toV1().equals(root.toV1()))

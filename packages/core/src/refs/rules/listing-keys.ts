@@ -15,8 +15,10 @@ export const LISTING_KEY_BYTES_MAX = 4 * KEY_CHARS_MAX
 /** Keys of one listing: those of its titles, and that of the encrypted ones. */
 export const LISTING_KEYS_MAX = QUERY_TITLES_MAX + 1
 
-const keyOf = (kind: string, value: string): string =>
-  [...`${kind}:${value}`].slice(0, KEY_CHARS_MAX).join('')
+function keyOf(kind: string, value: string): string {
+  const key = `${kind}:${value}`
+  return key.length <= KEY_CHARS_MAX ? key : [...key].slice(0, KEY_CHARS_MAX).join('')
+}
 
 export const LISTING_KEYS = {
   /** Every current record that is not a pin. */
