@@ -58,7 +58,7 @@ minimum(
 
     await net.at(3).stop()
     await eventually(async () => {
-      const refs = await shellOf(home).refs.list()
+      const refs = await shellOf(home).refs.list(undefined, { keys: ['names', 'pins'] })
       const isReplaced = refs.every(({ electorate }) => electorate.every(({ peer }) => peer !== net.at(3).id))
       return isReplaced && !shellOf(home).core.holders.standing.has(net.at(3).id)
     }, 'the voter is replaced')

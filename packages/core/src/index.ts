@@ -429,7 +429,7 @@ export {
 } from './refs/rules/horizon.ts'
 export { knowEveryPin, uploadsInUse } from './refs/rules/inherited-uploads.ts'
 export { withoutLastWrite } from './refs/rules/last-write.ts'
-export { LISTING_KEYS, listingKeysFor, listingKeysOf } from './refs/rules/listing-keys.ts'
+export { LISTING_KEYS, LISTING_KEYS_MAX, listingKeysFor, listingKeysOf } from './refs/rules/listing-keys.ts'
 export { decodePin, decodeRecord, facetsOf, hasBucketHistory, recordType } from './refs/rules/meaning.ts'
 export {
   encodeField,

@@ -9,7 +9,7 @@ import { bulkServer } from './blocks/block-server.ts'
 import { createReads } from './blocks/reads.ts'
 import { openTreeCache, readsWithCache, uploadsWithCache } from './blocks/tree-cache.ts'
 import { createUploads } from './blocks/uploads.ts'
-import { listAdoptedUploads } from './claims/adopted-uploads.ts'
+import { findAdoptedUploads } from './claims/adopted-uploads.ts'
 import { createNodeClaims } from './claims/claims.ts'
 import { createMarks } from './fsck/mark-schedule.ts'
 import { createClockSkewMonitor, measureClocks } from './health/clock-skew.ts'
@@ -83,8 +83,8 @@ export function startShell(resources: OpenedResources, files: SubsystemFiles, op
     isEnabled: () => isAmongFriends(network) || sleepers.isActive(),
     isAnyNodeOffline: () => offlineNodes(runtime).length > 0
   })
-  const listAdopted = () => listAdoptedUploads({ ...runtime, refs: laterRefs })
-  const ungated = uploadsWithCache(createUploads({ ...runtime, sleepers, clocks }, listAdopted), treeCache)
+  const findAdopted = (ids: readonly string[]) => findAdoptedUploads({ ...runtime, refs: laterRefs }, ids)
+  const ungated = uploadsWithCache(createUploads({ ...runtime, sleepers, clocks }, findAdopted), treeCache)
   const uploads = quotas === undefined ? ungated : withQuotaGate(ungated, quotas, runtime)
   const reads = readsWithCache(createReads({ ...runtime, sleepers }), treeCache)
   const blockServer = bulkServer({ ...runtime, quotas, reads })
@@ -149,7 +149,7 @@ function forwardingTo(refs: () => RefAccess): RefAccess {
   return {
     get: (...args) => refs().get(...args),
     list: (...args) => refs().list(...args),
-    records: (...args) => refs().records(...args),
+    recordPage: (...args) => refs().recordPage(...args),
     finalEntry: (...args) => refs().finalEntry(...args),
     finalRecord: (...args) => refs().finalRecord(...args),
     finalRecords: (...args) => refs().finalRecords(...args),

@@ -251,7 +251,7 @@ function askOthers(
     cutToPage(listing)
     return [listingResult(listing, context)]
   }
-  if (currentOnly && records.size <= REF_PAGE)
+  if ((currentOnly || selection !== undefined) && records.size <= REF_PAGE)
     for (const [id, { record }] of records) listing.known.set(id, shortHashOf(record as RefRecord))
   const token = state.nextToken++ + (wanted.withoutPins === true ? WITHOUT_PINS : 0)
   state.listings.set(token, listing)

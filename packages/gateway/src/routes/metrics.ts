@@ -61,7 +61,11 @@ export function createMetrics(node: CairnNode, options: MetricsOptions = {}): Me
         ...memberMetrics(node.peers()),
         ...flowMetrics(node),
         ...workMetrics(node.counters()),
-        gauge('cairn_refs_carried', 'Names whose records are on this disk.', node.refs.carried()),
+        gauge(
+          'cairn_refs_carried',
+          'Names and recent pins whose records are in memory.',
+          node.refs.carried()
+        ),
         ...mirrorMetrics(mirrors),
         ...(refs === undefined ? [] : await bucketMetrics(refs)),
         ...backupMetrics(refs ?? [], Date.now()),

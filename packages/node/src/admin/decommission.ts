@@ -18,6 +18,7 @@ import {
   sleepingStoringMembers
 } from '@cairn/core'
 import type { LeaveOptions } from '../api/node.ts'
+import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import { knowsAllPeers } from '../health/all-peers.ts'
 import { promotedNames } from '../health/duplicate-names.ts'
@@ -25,6 +26,7 @@ import { titleOf } from '../health/name-status.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { inquire, type QueryDeps } from '../shell/queries.ts'
 import type { RefName } from '../shell/reads.ts'
+import { refPages } from '../shell/ref-pages.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type DecommissionDeps = QueryDeps &
@@ -213,12 +215,18 @@ function copiesText(copies: number): string {
   return copies === 0 ? 'no copy' : copies === 1 ? 'only 1 copy' : `only ${copies} copies`
 }
 
-/** Names and pins whose replication factor exceeds `copies`. */
+/** Names and pins whose replication factor exceeds `copies`. It stops at the page that has enough to show. */
 async function namesAbove(shell: DecommissionDeps, copies: number): Promise<string> {
-  const refs = await shell.refs.list()
-  const short = refs.filter((ref) => recordType(ref) !== 'claim-group' && ref.replicas > copies)
+  const short: RefRecordView[] = []
+  let isComplete = true
+  for await (const refs of refPages(shell.refs)) {
+    isComplete = short.length <= NAMES_SHOWN_MAX
+    if (!isComplete) break
+    short.push(...refs.filter((ref) => recordType(ref) !== 'claim-group' && ref.replicas > copies))
+  }
   if (short.length === 0) return ''
   const named = short.slice(0, NAMES_SHOWN_MAX).map((ref) => decodePin(ref)?.title ?? ref.name)
-  const more = short.length > named.length ? ` and ${short.length - named.length} more` : ''
+  const others = short.length - named.length
+  const more = others === 0 ? '' : ` and ${isComplete ? '' : 'at least '}${others} more`
   return ` (${named.join(', ')}${more})`
 }

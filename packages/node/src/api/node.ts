@@ -278,7 +278,8 @@ export interface CairnNode {
   /** The size in bytes of each block that is on this disk. `skipCompressed` omits those stored compressed. */
   sizes(cids: readonly CID[], options?: { skipCompressed?: boolean }): Promise<(number | undefined)[]>
   /**
-   * The storage retained by each name and pin, for all owners. Those beyond `rows` are summed by owner.
+   * The storage retained by each name and pin, for all owners. Those beyond `rows`, which is at most
+   * 10,000, are summed by owner.
    * @throws TOO_LARGE
    */
   usage(options?: WorkOptions & { rows?: number | undefined }): Promise<UsageReport>
@@ -323,7 +324,7 @@ export interface CairnNode {
     list(owner?: PeerId, options?: { pins?: boolean }): Promise<RefRecordView[]>
     /** A page of the refs that have certain keys. */
     page(owner: PeerId | undefined, selection: RefSelection): Promise<RefPage>
-    /** The number of refs stored on this disk. */
+    /** The number of stored refs that are in memory. Idle pins and removed names are only on disk. */
     carried(): number
   }
   /** The network's names, accessed as buckets of objects. */

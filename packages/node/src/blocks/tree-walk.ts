@@ -28,8 +28,10 @@ export interface FoundBlock {
   readonly decodeError?: CairnError
 }
 
+export type VisitedSet = Pick<ScratchSet, 'add' | 'has'>
+
 export interface TreeWalk {
-  readonly visited: ScratchSet
+  readonly visited: VisitedSet
   /** Prefix of this walk's entries in `visited`. Walks with the same prefix skip each other's nodes. */
   readonly prefix: string
   readonly signal?: AbortSignal | undefined
@@ -78,7 +80,8 @@ export async function withSize(shell: TreeWalkDeps, block: FoundBlock, walk: Tre
 }
 
 /** Adds an entry for each item, and returns the items whose entry is new. */
-export async function addNew<T>(set: ScratchSet, items: readonly T[], entryOf: (item: T) => string) {
+export async function addNew<T>(set: VisitedSet, items: readonly T[], entryOf: (item: T) => string) {
+  if (items.length === 0) return []
   const distinct = [...new Map(items.map((item) => [entryOf(item), item]))]
   const isKnown = await set.has(distinct.map(([entry]) => entry))
   const fresh = distinct.filter((_, i) => !isKnown[i])

@@ -96,10 +96,10 @@ interface State {
   crowded: CrowdedBlocks
 }
 
-/** @param listAdopted returns the ids of the uploads that pins rely on, or undefined if it cannot tell yet */
+/** @param findAdopted returns those of the uploads that pins rely on, or undefined if it cannot tell yet */
 export function createUploads(
   shell: UploadsComponents,
-  listAdopted: () => Promise<ReadonlySet<string> | undefined>
+  findAdopted: (ids: readonly string[]) => Promise<ReadonlySet<string> | undefined>
 ): Uploads {
   const home = shell.home.path
   const shared = openSharedJournal(home, (text) => shell.log('warn', text))
@@ -110,7 +110,7 @@ export function createUploads(
       await putBlocks(state, { upload, blocks: [], keys }, { replicas, ack: 'quorum', claim, graceful })
     },
     async adoptedAmong(uploads) {
-      const ids = await listAdopted()
+      const ids = await findAdopted(uploads.map(({ upload, startedAt }) => idOf(shell, upload, startedAt)))
       const adopted =
         ids && uploads.filter(({ upload, startedAt }) => ids.has(idOf(shell, upload, startedAt)))
       for (const { upload } of adopted ?? [])

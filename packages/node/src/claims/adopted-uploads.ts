@@ -4,18 +4,34 @@ import { type AllPeersDeps, allPeers, knowsAllPeers } from '../health/all-peers.
 import type { RefAccessDeps } from '../shell/names.ts'
 import { offlineNodes } from '../shell/node-list.ts'
 import { onlineNodes } from '../shell/queries.ts'
+import { CURRENT_KEYS, PAGE_RECORDS } from '../shell/ref-pages.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type AdoptedUploadsDeps = AllPeersDeps & RefAccessDeps & Pick<Shell, 'claimer'>
 
-/** Returns their ids. Undefined while a node that may have a pin is offline or does not answer. */
-export async function listAdoptedUploads(shell: AdoptedUploadsDeps): Promise<Set<string> | undefined> {
+/**
+ * Returns those of these uploads that a pin relies on. Undefined while a node that may have a pin is offline
+ * or does not answer.
+ */
+export async function findAdoptedUploads(
+  shell: AdoptedUploadsDeps,
+  ids: readonly string[]
+): Promise<Set<string> | undefined> {
   const isClosed = knowsAllPeers(shell)
   const others = isClosed
     ? allPeers(shell)
     : { online: onlineNodes(shell).filter((id) => id !== shell.id), offline: offlineNodes(shell) }
   const peers = { ...others, isClosed }
   if (!knowEveryPin(peers.online, peers)) return undefined // no listing could be complete
-  const { records, responders } = await shell.refs.records(shell.claimer.id)
-  return knowEveryPin(responders, peers) ? uploadsInUse(records, shell.claimer.id) : undefined
+  const owner = shell.claimer.id
+  const unseen = new Set(ids)
+  const adopted = new Set<string>()
+  let after: string | undefined
+  do {
+    const page = await shell.refs.recordPage(owner, { keys: CURRENT_KEYS, after, limit: PAGE_RECORDS })
+    if (!knowEveryPin(page.responders, peers)) return undefined
+    for (const id of uploadsInUse(page.records, owner)) if (unseen.delete(id)) adopted.add(id)
+    after = page.next
+  } while (after !== undefined && unseen.size > 0)
+  return adopted
 }

@@ -8,9 +8,12 @@ import {
   type BlockFinding,
   type BlockKey,
   checkBlock,
+  groupOfPin,
   isUnreadable,
+  metadataByKey,
   type Reach,
-  type RefRecord
+  type RefRecord,
+  type Retention
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import { serialQueue } from '../base/serial-queue.ts'
@@ -45,31 +48,57 @@ interface BlockCheck extends Check<CheckBlocksDeps> {
   /** The nodes' deferred work, which the first suspect has them finish. */
   released?: Promise<unknown>
   /** Pins whose blocks the repair has all claimed again. */
-  readonly repinned: Set<WalkedName>
+  readonly repinned: WeakSet<WalkedName>
   /** Names that are walked at the same time must not both find a shared block uncounted. */
   readonly counting: ReturnType<typeof serialQueue>
+  lastGeneration: number
+  /** By protecting claimants: the generation whose visited subtrees are all in order for them. */
+  readonly sharedWalks: Map<string, number>
 }
 
-export async function checkBlocks(run: Check<CheckBlocksDeps>, records: readonly RefRecord[]): Promise<void> {
-  const check: BlockCheck = { ...run, repinned: new Set(), counting: serialQueue() }
-  const { shell, names, generations } = check
+export async function checkBlocks(run: Check<CheckBlocksDeps>): Promise<void> {
+  const check: BlockCheck = {
+    ...run,
+    repinned: new WeakSet(),
+    counting: serialQueue(),
+    lastGeneration: 0,
+    sharedWalks: new Map()
+  }
+  for await (const { names } of run.cluster.listNames(run.signal)) {
+    const { retaining = [], removed = [] } = Object.groupBy(names, ({ trees }) =>
+      trees.length > 0 ? 'retaining' : 'removed'
+    )
+    await run.set.add(removed.map(({ record }) => ENTRY.checked + record.hash))
+    await checkPage(check, retaining)
+  }
+}
+
+/** Whether a record is a pin whose claims protect nothing else. */
+function isLonePin({ kind, record }: Retention): boolean {
+  return kind === 'pin' && groupOfPin({ ...record, metadata: metadataByKey(record.metadata) }) === undefined
+}
+
+async function checkPage(check: BlockCheck, page: readonly Retention[]): Promise<void> {
+  const { shell, set, tally, generations, sharedWalks } = check
   // Each of the user's machines may have claimed a name's blocks.
   const claimants = (record: RefRecord) => claimantsOf(shell, record, ownKeyIds(shell))
   // Names that rely on the same claims, such as the states of a backup, skip each other's sound subtrees.
-  const groups = Map.groupBy(records, (record) => claimants(record).protecting.join()).values()
-  let lastGeneration = 0
+  const groups = Map.groupBy(page, ({ record }) => claimants(record).protecting.join()).entries()
   const checkGroups = async (): Promise<void> => {
-    for (const group of groups) {
-      let shared: { protecting: string; generation: number } | undefined
+    for (const [listedClaimants, group] of groups) {
       for (const listed of group) {
-        const latest = await readName(shell, listed)
+        const latest = await readName(shell, listed.record)
         const name: WalkedName = { ...latest, ...claimants(latest.record), isUnreadable: false }
-        names.push(name)
-        const protecting = name.protecting.join()
-        const generation = shared?.protecting === protecting ? shared.generation : ++lastGeneration
-        for (const claimant of [...name.all, ...name.protecting])
+        const isShared = !isLonePin(name)
+        const maySkip = isShared && name.protecting.join() === listedClaimants
+        const generation = (maySkip ? sharedWalks.get(listedClaimants) : undefined) ?? ++check.lastGeneration
+        for (const claimant of isShared ? [...name.all, ...name.protecting] : [])
           generations.set(claimant, (generations.get(claimant) ?? new Set<number>()).add(generation))
-        shared = (await checkName(check, name, generation)) ? { protecting, generation } : undefined
+        if ((await checkName(check, name, generation)) && maySkip)
+          sharedWalks.set(listedClaimants, generation)
+        else sharedWalks.delete(listedClaimants)
+        await set.add([ENTRY.checked + name.record.hash])
+        tally.addWalked(name)
       }
     }
   }
@@ -82,11 +111,13 @@ export async function checkBlocks(run: Check<CheckBlocksDeps>, records: readonly
 async function checkName(check: BlockCheck, name: WalkedName, generation: number): Promise<boolean> {
   const { shell, set, signal, tally } = check
   const trees = [...rootsByReach(name), ...(await fallbacksOf(shell, name))]
+  const pinClaimants = isLonePin(name) ? name.all : []
   const batch: ReachedBlock[] = []
   let isSound = trees.every(([reach, roots]) => reach !== 'fork' || roots.length === 0)
   const checkBatch = async (): Promise<void> => {
     const some = batch.splice(0, LOOKUP_BLOCKS)
     const blocks = await addNew(set, some, ({ key }) => ENTRY.reached + hex(generation, 8) + key)
+    await set.add(pinClaimants.flatMap((claimant) => blocks.map(({ key }) => ENTRY.pinned + claimant + key)))
     const uncounted = await check.counting(() => addNew(set, blocks, ({ key }) => ENTRY.counted + key))
     tally.counts.blocks += uncounted.length
     const suspects = await findingsAmong(check, name, blocks)

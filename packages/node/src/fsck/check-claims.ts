@@ -12,11 +12,11 @@ import { type Check, ENTRY, LOOKUP_BLOCKS, RELEASE_MS } from './check.ts'
 import type { StoredBlock } from './cluster.ts'
 import { handOver, type LeakHandoverDeps } from './leak-handover.ts'
 import { endOrphans, type OrphansDeps } from './orphans.ts'
-import { nameGaps } from './report.ts'
 import {
   addLeak,
   createJudge,
   type FoundLeak,
+  inBatches,
   type Judge,
   type Suspect,
   type UnreachedClaim
@@ -33,31 +33,39 @@ interface ClaimCheck extends Check<CheckClaimsDeps> {
   /** The claimants that a write or a collection was still using after the scan. */
   readonly inUse: ReadonlySet<string>
   readonly lockedGroups: ReadonlySet<string>
-  /** By id. The names of suspects are added if no node has listed them. */
+  /** The names of suspects, by id. */
   readonly states: Map<string, ReadName>
 }
 
 export async function checkClaims(run: Check<CheckClaimsDeps>): Promise<void> {
-  const { shell, cluster, set, names } = run
+  const { shell, cluster, set, signal } = run
   for await (const blocks of cluster.scan()) {
     await set.add((await unreachedAmong(run, blocks)).map(entryOf))
     run.progress('scan', blocks.length)
   }
-  let check: ClaimCheck | undefined
-  for await (const entries of set.scan(ENTRY.suspect)) {
-    for (const unreached = entries.map(parseEntry); unreached.length > 0;) {
-      check ??= {
-        ...run,
-        inUse: await claimantsInUse(run),
-        lockedGroups: await lockedGroupsOf(shell),
-        judge: createJudge(shell, names, cluster.changeBehind),
-        states: new Map(names.map((name) => [name.record.id, name]))
-      }
-      const some = unreached.splice(0, LOOKUP_BLOCKS)
+  const sources = { changeBehind: cluster.changeBehind, listAll: () => cluster.listNames(signal) }
+  let released: ReadonlySet<string> | undefined
+  for await (const batch of inBatches(scannedSuspects(run))) {
+    // The listing comes second, and so finds the pins that have adopted an upload which is no longer in use.
+    released ??= (await cluster.release(RELEASE_MS)).inUse
+    const judge = await createJudge(shell, batch, sources)
+    const check: ClaimCheck = {
+      ...run,
+      judge,
+      inUse: released.union(await uncheckedClaimants(run, judge.names)),
+      lockedGroups: await lockedGroupsOf(shell),
+      states: new Map()
+    }
+    while (batch.length > 0) {
+      const some = batch.splice(0, LOOKUP_BLOCKS)
       await confirm(check, some)
       run.progress('compare', some.length)
     }
   }
+}
+
+async function* scannedSuspects({ set }: Check<CheckClaimsDeps>): AsyncGenerator<UnreachedClaim, void> {
+  for await (const entries of set.scan(ENTRY.suspect)) yield* entries.map(parseEntry)
 }
 
 /** The live claims on blocks that none of their claimant's names retains. */
@@ -68,11 +76,11 @@ async function unreachedAmong(
   const live = blocks.flatMap(({ key, claims }) =>
     claims.filter(isLeakable).map((register) => ({ key, register }))
   )
-  const lookups = live.flatMap((claim) =>
-    [...(generations.get(claim.register.claimant) ?? [])].map((generation) => {
-      return { claim, entry: ENTRY.reached + hex(generation, 8) + claim.key }
-    })
-  )
+  const lookups = live.flatMap((claim) => {
+    const { claimant } = claim.register
+    const walks = [...(generations.get(claimant) ?? [])].map((one) => ENTRY.reached + hex(one, 8))
+    return [ENTRY.pinned + claimant, ...walks].map((prefix) => ({ claim, entry: prefix + claim.key }))
+  })
   const isReached = await set.has(lookups.map(({ entry }) => entry))
   const reached = new Set(lookups.filter((_, i) => isReached[i]).map(({ claim }) => claim))
   return live.filter((claim) => !reached.has(claim))
@@ -89,23 +97,27 @@ function parseEntry(entry: string): UnreachedClaim {
   return { key: rest.slice(SEQUENCE_DIGITS) as BlockKey, register: { claimant, sequence, live: true } }
 }
 
-/** Call after the scan. The second listing finds the pins that have adopted an upload since the first. */
-async function claimantsInUse({ shell, cluster, names }: Check<CheckClaimsDeps>): Promise<Set<string>> {
-  const { inUse } = await cluster.release(RELEASE_MS)
-  const records = await cluster.listNames()
-  const checked = new Set(names.map(({ record }) => record.hash))
-  for (const record of records.filter(({ hash }) => !checked.has(hash)))
-    for (const claimant of claimantsOf(shell, record, ownKeyIds(shell)).all) inUse.add(claimant)
-  return inUse
+/** The claimants of the records that are newer than the walk, which says nothing about their blocks. */
+async function uncheckedClaimants(
+  { shell, set, tally }: Check<CheckClaimsDeps>,
+  names: readonly Retention[]
+): Promise<Set<string>> {
+  const isChecked = await set.has(names.map(({ record }) => ENTRY.checked + record.hash))
+  const unchecked = names.filter((_, i) => !isChecked[i])
+  for (const { record } of unchecked) tally.addState({ record, state: 'changed' })
+  return new Set(unchecked.flatMap(({ record }) => claimantsOf(shell, record, ownKeyIds(shell)).all))
 }
 
 /** Confirms or dismisses suspects, counts them, and ends the leaked ones. */
 async function confirm(check: ClaimCheck, scanned: readonly UnreachedClaim[]): Promise<void> {
-  const { shell, cluster, set, tally, names } = check
+  const { shell, cluster, set, tally } = check
   const suspects = await judgeAgain(check, scanned)
   const states = new Set(suspects.flatMap(({ name }) => (name === undefined ? [] : stateOf(check, name))))
-  for (const state of states) await refreshName(shell, state)
-  const hasGaps = cluster.gaps().length + nameGaps(names).length > 0
+  for (const name of states.values().filter(({ state }) => state === 'stable')) {
+    await refreshName(shell, name)
+    tally.addState(name)
+  }
+  const hasGaps = cluster.gaps().length + tally.nameGaps().length > 0
   // A leaked claim may be all that protects a block whose own claim could not be made.
   const isUnprotected = await set.has(suspects.map(({ key }) => ENTRY.unprotected + key))
   const leaks = new Map<string, FoundLeak>()
@@ -131,7 +143,7 @@ async function judgeAgain(check: ClaimCheck, scanned: readonly UnreachedClaim[])
     const now = stored.get(unreached.key)?.claims.find((one) => one.claimant === claimant)
     // A claim that is newer than the scan may also be newer than the list of claimants in use.
     if (now?.live !== true || now.sequence !== sequence) continue
-    const suspect = await judge(unreached)
+    const suspect = await judge.suspectOf(unreached)
     // Among friends the names of other keys are not checked, and neither are the claims made for them.
     if (suspect === 'unknown') tally.counts.pending += shell.claimer.shared ? 1 : 0
     else if (sharesClaims(shell, suspect.name?.record.owner ?? suspect.claim.owner)) suspects.push(suspect)

@@ -2,7 +2,7 @@
 import type { FsckProgress } from '@cairn/blocks'
 import type { ScratchSet } from '@cairn/store'
 import type { Cluster } from './cluster.ts'
-import type { Tally, WalkedName } from './report.ts'
+import type { Tally } from './report.ts'
 
 /** Blocks per lookup on all nodes, and so per batch of repairs. */
 export const LOOKUP_BLOCKS = 1_024
@@ -13,6 +13,10 @@ export const RELEASE_MS = 90_000
 export const ENTRY = {
   /** A generation of the walk, and a block that it has reached. */
   reached: 'f0',
+  /** A claimant, and a block that its pin retains. Pins are too many for `generations`. */
+  pinned: 'f4',
+  /** The hash of a record that has been checked. */
+  checked: 'f5',
   /** A block that is included in the total. */
   counted: 'f1',
   /** A block whose missing claim could not be made. */
@@ -28,9 +32,7 @@ export interface Check<Deps> {
   readonly tally: Tally
   readonly signal: AbortSignal
   readonly isRepairing: boolean
-  /** The names that have been walked. */
-  readonly names: WalkedName[]
-  /** By claimant: the generations of the walk that have reached the blocks of its names. */
+  /** By claimant: the generations of the walk that have reached the blocks of its names and backup states. */
   readonly generations: Map<string, Set<number>>
   /** Adds to the blocks of a phase. @throws if the check has been cancelled */
   progress(phase: FsckProgress['phase'], blocks: number): void

@@ -3,13 +3,14 @@
  * mark, a miscount and a loss of blocks, and where nodes sleep any event that may have cost a disk. In a
  * network without marks it also runs periodically.
  */
-import { CairnError, claimSequence, type Retention } from '@cairn/core'
+import { CairnError, claimSequence, LISTING_KEYS, type Retention } from '@cairn/core'
 import { type CheckedName, claimantsOf } from '../claims/checked-names.ts'
 import type { Finding } from '../claims/findings.ts'
 import { type RestoreClaimsDeps, restoreClaims } from '../claims/restore-claims.ts'
 import { titleOf } from '../health/name-status.ts'
 import type { WalkOptions, WalkResult } from '../health/walker.ts'
 import { ownKeyIds } from '../shell/own-keys.ts'
+import { CURRENT_KEYS } from '../shell/ref-pages.ts'
 import { type ClaimRepair, checkName, isClaimedHere, type Walk } from './name-check.ts'
 import { type NameWalkDeps, walkOwnNames, walkTogether } from './name-walk.ts'
 
@@ -17,7 +18,7 @@ export type ClaimWalkDeps = NameWalkDeps & RestoreClaimsDeps
 
 /** It also finds the lost blocks. */
 export function restoreAllClaims(shell: ClaimWalkDeps, options: WalkOptions): Promise<WalkResult> {
-  return walkOwnNames(shell, options, (walk, names) =>
+  return walkGroupsFirst(shell, options, (walk, names) =>
     checkClaims(shell, walk, names, async (_, keys) => new Set(keys))
   )
 }
@@ -27,7 +28,7 @@ export function restoreAllClaims(shell: ClaimWalkDeps, options: WalkOptions): Pr
  * names of an absent sibling are left to their renewal, which also ends the claims that it has made.
  */
 export function restoreUnlistedClaims(shell: ClaimWalkDeps, options: WalkOptions): Promise<WalkResult> {
-  return walkOwnNames(shell, options, async (walk, names) => {
+  return walkGroupsFirst(shell, options, async (walk, names) => {
     await walkTogether(walk, names) // otherwise each name would send inquiries of its own
     await checkClaims(shell, walk, names, async ({ record }, keys) => {
       if (!isClaimedHere(shell, record)) return new Set()
@@ -35,6 +36,21 @@ export function restoreUnlistedClaims(shell: ClaimWalkDeps, options: WalkOptions
       return await shell.sleepers.withoutListedClaim(keys, protecting)
     })
   })
+}
+
+/** A claim group only repeats the trees of its pins, but it has their claims, so it comes first. */
+function walkGroupsFirst(
+  shell: ClaimWalkDeps,
+  options: WalkOptions,
+  visit: (walk: Walk, names: readonly Retention[]) => Promise<void>
+): Promise<WalkResult> {
+  const groupKeys = [LISTING_KEYS.names]
+  return walkOwnNames(shell, options, [groupKeys, CURRENT_KEYS], (walk, names, keys) =>
+    visit(
+      walk,
+      names.filter(({ kind }) => (kind === 'claim-group') === (keys === groupKeys))
+    )
+  )
 }
 
 async function checkClaims(
@@ -48,11 +64,7 @@ async function checkClaims(
     claim: (name, blocks) => claimAgain(shell, walk.result, name, blocks),
     onMissingInGroup: (group, blocks) => passTombstones(shell, group, blocks)
   }
-  // A claim group only repeats the trees of its pins, but it has their claims, so it comes first.
-  const { groups = [], others = [] } = Object.groupBy(names, ({ kind }) =>
-    kind === 'claim-group' ? 'groups' : 'others'
-  )
-  for (const { record } of [...groups, ...others]) await checkName(walk, record, repair)
+  for (const { record } of names) await checkName(walk, record, repair)
 }
 
 /** A failure does not end the walk. */

@@ -6,13 +6,12 @@ import {
   encode,
   mergeClaims,
   type PeerId,
-  type RefRecord,
   type Register,
   SLOTS
 } from '@cairn/core'
 import { changeOf, type ReadDeps, readPeerClaim } from '../blocks/claim-versions.ts'
 import { type AllPeersDeps, allPeers } from '../health/all-peers.ts'
-import { listRecords } from '../names/record-listing.ts'
+import { ALL_KEYS, type ListedPage, listRecords } from '../names/record-listing.ts'
 import { ownKeyIds, sharesClaims } from '../shell/own-keys.ts'
 import { type ClusterProgress, callNodes, type QueryDeps } from '../shell/queries.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -31,8 +30,6 @@ export type ClusterDeps = QueryDeps & RpcDeps & AllPeersDeps & ReadDeps & Pick<S
 
 /** Time that a node may spend reading its index for one response, ms. */
 const READ_MS = 30_000
-/** Attempts at a listing of names, whose timeout is short for a busy node. */
-const LISTINGS_MAX = 4
 
 export interface StoredBlock {
   key: BlockKey
@@ -44,7 +41,7 @@ export interface Cluster {
   /** Why the check lacks some node's part, one sentence each. Includes nodes that have joined meanwhile. */
   gaps(): string[]
   /** The records of all names, including removed ones. Among friends, only those of this node's user. */
-  listNames(): Promise<RefRecord[]>
+  listNames(signal: AbortSignal): AsyncGenerator<ListedPage, void>
   /** Each replica on each node. */
   scan(): AsyncGenerator<StoredBlock[], void>
   lookUp(keys: readonly BlockKey[]): Promise<Map<BlockKey, StoredBlock>>
@@ -59,8 +56,8 @@ export function clusterOf(shell: ClusterDeps): Cluster {
   const answering = new Set(members)
   const unresponsive: PeerId[] = []
   const gaps = new Map<PeerId, string>()
-  /** Why the latest objects of some buckets were missing from the last listing. */
-  let unreadLogs: readonly string[] = []
+  /** Why the latest objects of some buckets were missing from a listing. */
+  const unreadLogs = new Set<string>()
   const addGap = (peer: PeerId, why: string): void => {
     if (!gaps.has(peer)) gaps.set(peer, `${shell.nameOf(peer)} ${why}`)
   }
@@ -102,15 +99,14 @@ export function clusterOf(shell: ClusterDeps): Cluster {
       for (const peer of online) if (!members.has(peer)) addGap(peer, 'came online during the check')
       return [...gaps.values(), ...unreadLogs]
     },
-    async listNames() {
-      for (let attempt = 1; ; attempt++) {
-        const listing = await listRecords(shell, ({ owner }) => sharesClaims(shell, owner))
-        const { names, responders } = listing
-        unreadLogs = listing.unfolded
-        const silent = [...members].filter((peer) => !responders.includes(peer) && !gaps.has(peer))
-        if (silent.length > 0 && attempt < LISTINGS_MAX) continue
-        for (const peer of silent) addGap(peer, 'did not list its names')
-        return names.map(({ record }) => record)
+    async *listNames(signal) {
+      const expected = [...members].filter((peer) => !gaps.has(peer))
+      const isWanted = ({ owner }: { owner: PeerId }) => sharesClaims(shell, owner)
+      for await (const page of listRecords(shell, { keys: ALL_KEYS, isWanted, expected, signal })) {
+        for (const reason of page.unfolded) unreadLogs.add(reason)
+        for (const peer of expected)
+          if (!page.responders.includes(peer)) addGap(peer, 'did not list its names')
+        yield page
       }
     },
     async *scan() {

@@ -11,7 +11,7 @@ import type { Check } from './check.ts'
 import { type CheckBlocksDeps, checkBlocks } from './check-blocks.ts'
 import { type CheckClaimsDeps, checkClaims } from './check-claims.ts'
 import { type ClusterDeps, clusterOf } from './cluster.ts'
-import { createTally, nameGaps } from './report.ts'
+import { createTally } from './report.ts'
 import { hasFsck } from './rpc.ts'
 
 export type FsckDeps = ClusterDeps & CheckBlocksDeps & CheckClaimsDeps
@@ -50,7 +50,6 @@ async function run(shell: FsckDeps, set: ScratchSet, options: FsckOptions): Prom
     tally: createTally(),
     signal,
     isRepairing: repair,
-    names: [],
     generations: new Map(),
     progress(phase, more) {
       signal.throwIfAborted()
@@ -59,9 +58,9 @@ async function run(shell: FsckDeps, set: ScratchSet, options: FsckOptions): Prom
       onProgress?.({ phase, blocks: blocks[phase] })
     }
   }
-  const { cluster, names, tally } = check
+  const { cluster, tally } = check
   // Missing claims are made first, because a leaked claim may be all that protects a retained block.
-  await checkBlocks(check, await cluster.listNames())
+  await checkBlocks(check)
   await checkClaims(check)
-  return tally.report(names, [...cluster.gaps(), ...nameGaps(names)])
+  return tally.report(cluster.gaps())
 }

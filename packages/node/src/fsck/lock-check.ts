@@ -7,6 +7,11 @@ import { ownKeyIds } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
 import { LOST, scopeOf, type Walk } from './name-check.ts'
 
+/** Whether `checkLockedStates` needs this record. */
+export function concernsLocks({ kind, record }: Retention, lockedRoots: ReadonlySet<string>): boolean {
+  return kind === 'pin' ? rootsOf(record).some((root) => lockedRoots.has(`${root}`)) : kind === 'claim-group'
+}
+
 /**
  * It skips the folders that the walk has already found complete. It also skips a backup whose losses a
  * recovery has reported, because its advice was to remove those states.

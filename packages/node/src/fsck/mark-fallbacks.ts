@@ -41,15 +41,15 @@ export async function markFallbacks(
   shell: MarkFallbacksDeps,
   walk: MarkWalk,
   scope: MarkScope,
-  { result, isShort }: { result: ScopeResult; isShort: boolean }
+  { names, result, isShort }: { names: readonly RefRecord[]; result: ScopeResult; isShort: boolean }
 ): Promise<void> {
-  const eligible = scope.names.filter(({ record }) => mayHaveFallbacks(record, nameClaimer(shell)))
-  const ids = eligible.map(({ record }) => record.id)
+  const eligible = names.filter((record) => mayHaveFallbacks(record, nameClaimer(shell)))
+  const ids = eligible.map(({ id }) => id)
   const lists = await shell.claims.listedFallbacks(ids, scope.signers)
   for (const name of eligible) {
-    const listed = lists.get(name.record.id)
+    const listed = lists.get(name.id)
     if (listed === undefined) continue
-    const { record } = await readName(shell, name.record)
+    const { record } = await readName(shell, name)
     if (record.root === undefined) continue
     const latest = CID.decode(record.root)
     const earlier = await neededAmong(shell, record, { listed, latest })

@@ -17,7 +17,8 @@ export async function withholdLockedBlocks(
   scope: MarkScope,
   { result, isShort, nameOf }: { result: ScopeResult; isShort: boolean } & Pick<Shell, 'nameOf'>
 ): Promise<void> {
-  const [first] = scope.locks
+  const locks = scope.locks()
+  const [first] = locks
   if (first === undefined) return
   // The walk of the names has usually visited the same trees. That suffices if each of their folders was
   // read, or else stops all deletion.
@@ -31,7 +32,7 @@ export async function withholdLockedBlocks(
   }
   let findings: Findings
   try {
-    findings = await findBelow(walk, scope, [['current', scope.locks.map(({ root }) => root)]])
+    findings = await findBelow(walk, scope, [['current', locks.map(({ root }) => root)]])
   } catch (error) {
     if (walk.signal.aborted || !CairnError.is(error)) throw error
     addGap(`could not be read: ${error.message}`, false)

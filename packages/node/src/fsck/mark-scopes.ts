@@ -4,8 +4,7 @@
  * can stop the deletion of another's data, by absence or by a record that points to it.
  */
 
-import type { Candidates, Retention } from '@cairn/core'
-import { claimantOf, type PeerId, type RefRecord } from '@cairn/core'
+import { type Candidates, claimantOf, type PeerId, type RefRecord } from '@cairn/core'
 import type { StateLock } from '../api/locks.ts'
 import { ownerOf } from '../blocks/owners.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -19,18 +18,14 @@ export interface MarkScope {
   /** The keys that sign the claims of these records. Among friends, they are the nodes of one person. */
   readonly signers: readonly PeerId[]
   readonly candidates: Candidates
-  readonly names: readonly Retention[]
+  includes(record: RefRecord): boolean
   /** The states that the person's keys cannot release, even if all of them are expelled. */
-  readonly locks: readonly StateLock[]
+  locks(): readonly StateLock[]
 }
 
-export async function scopesOf(
-  shell: MarkScopesDeps,
-  candidates: Candidates,
-  names: readonly Retention[]
-): Promise<MarkScope[]> {
+export async function scopesOf(shell: MarkScopesDeps, candidates: Candidates): Promise<MarkScope[]> {
   const { claimer, crypto, quotas } = shell
-  if (claimer.shared) return [{ signers: [claimer.id], candidates, names, locks: [] }]
+  if (claimer.shared) return [{ signers: [claimer.id], candidates, includes: () => true, locks: () => [] }]
 
   const signerOf = new Map<string, PeerId>()
   const persons = new Map<string, Pick<MarkScope, 'signers' | 'candidates'>>()
@@ -51,12 +46,11 @@ export async function scopesOf(
   const expelled = expelledNodes(shell)
   return [...persons.values()].map(({ signers, candidates }) => {
     const isExpelled = signers.every((signer) => expelled.has(signer))
-    const isOwn = ({ record }: Retention) => signers.some((signer) => belongsTo(record, signer))
     return {
       signers,
       candidates,
-      names: isExpelled ? [] : names.filter(isOwn),
-      locks: shell.locks.of(signers)
+      includes: (record) => !isExpelled && signers.some((signer) => belongsTo(record, signer)),
+      locks: () => shell.locks.of(signers)
     }
   })
 }

@@ -30,6 +30,11 @@ import { type RetainedWalk, type Trees, type UnreadableFolder, walkRetained } fr
 
 export type MarkWalkDeps = NameReadDeps & LostBlocksDeps & AllPeersDeps
 
+/** Unreadable names after which a mark fails, at about 500 bytes each. It then confirms no garbage. */
+const GAPS_MAX = 100_000
+/** Names with unclaimed blocks that a mark reports. The rescue walks all names in any case. */
+const UNDERCLAIMED_MAX = 100
+
 export interface MarkWalk extends RetainedWalk {
   readonly shell: MarkWalkDeps
 }
@@ -38,7 +43,7 @@ export interface ScopeResult {
   readonly gaps: MarkGap[]
   /** The unreadable folders behind those gaps. Undefined if the walk of some name has failed altogether. */
   hidden: CID[] | undefined
-  /** The names that reach unclaimed blocks. */
+  /** Some of the names that reach unclaimed blocks. */
   readonly underclaimed: RefRecord[]
   /** Why a block that was reached is only `doubtful`. */
   doubt: string | undefined
@@ -52,21 +57,18 @@ export interface Findings {
   readonly unreadable: UnreadableFolder[]
 }
 
-/** Withholds the candidates that the records of the scope reach. */
-export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<ScopeResult> {
-  const result: ScopeResult = {
-    gaps: [],
-    hidden: [],
-    underclaimed: [],
-    doubt: undefined,
-    hasExcusedFolders: false
-  }
-  walk.generation++
-  // A claim group only repeats the trees of its pins, so it comes last, when little is left to read.
-  const { groups = [], names = [] } = Object.groupBy(scope.names, ({ kind }) =>
-    kind === 'claim-group' ? 'groups' : 'names'
-  )
-  for (const name of [...names, ...groups]) {
+export function emptyResult(): ScopeResult {
+  return { gaps: [], hidden: [], underclaimed: [], doubt: undefined, hasExcusedFolders: false }
+}
+
+/** Withholds the candidates that these records of the scope reach. @throws TOO_LARGE */
+export async function markNames(
+  walk: MarkWalk,
+  scope: MarkScope,
+  names: readonly Retention[],
+  result: ScopeResult
+): Promise<void> {
+  for (const name of names) {
     try {
       await markName(walk, scope, name, result)
     } catch (error) {
@@ -75,8 +77,9 @@ export async function markScope(walk: MarkWalk, scope: MarkScope): Promise<Scope
       result.hidden = undefined
       walk.generation++ // some visited nodes have not been read
     }
+    if (result.gaps.length > GAPS_MAX)
+      throw new CairnError('TOO_LARGE', `more than ${GAPS_MAX} names and pins could not be read`)
   }
-  return result
 }
 
 async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, result: ScopeResult) {
@@ -97,7 +100,8 @@ async function markName(walk: MarkWalk, scope: MarkScope, listed: Retention, res
     withhold(candidate, doubt === undefined && latest.forks.length === 0 ? 'retained' : 'doubtful')
     result.doubt ??= doubt
   }
-  if (findings.reached.size > 0) result.underclaimed.push(record)
+  if (findings.reached.size > 0 && result.underclaimed.length < UNDERCLAIMED_MAX)
+    result.underclaimed.push(record)
   const gap = await gapBelow(walk, scope, latest, findings)
   if (findings.unreadable.length > 0 && gap?.isLimited !== false) result.hasExcusedFolders = true
   if (gap === undefined) return

@@ -33,6 +33,8 @@ export type NameCheckDeps = FindingsDeps & OwnKeysDeps & Pick<Shell, 'refs'>
 
 /** Walks of a name that keeps releasing blocks while it is walked. */
 const ATTEMPTS_MAX = 3
+/** Names with lost blocks that a walk reports. It counts the lost blocks of all. */
+const LOST_NAMES_MAX = 10_000
 /** Prefixes of the lost blocks and of unconfirmed findings in the scratch set. The scan uses lower ones. */
 export const LOST = '10'
 const SUSPECTED = '11'
@@ -86,7 +88,7 @@ export async function checkName(walk: Walk, listed: RefRecord, repair?: ClaimRep
     const isRepeated =
       (unconfirmed.has('unclaimed') && attempt === 1) || (unconfirmed.has('missing') && lostIn === undefined)
     if (!isRepeated) {
-      if (lostIn !== undefined && record.root !== undefined)
+      if (lostIn !== undefined && record.root !== undefined && result.lost.length < LOST_NAMES_MAX)
         result.lost.push(lostNameOf(recordView(shell, record), lostIn))
       return
     }

@@ -2,7 +2,8 @@
  * The walk of all names, pins and trash entries behind `status`. It reports blocks that no online node has.
  * Unlike the full check it scans no store, works in any network, and needs no answer from an offline node.
  *
- * All trees are first walked together. Only if that misses a block is each name walked by itself.
+ * The trees of a page of names are first walked together. Only if that misses a block is each name
+ * walked by itself.
  */
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Retention } from '@cairn/core'
@@ -12,10 +13,12 @@ import { rootsOf } from '../claims/trees.ts'
 import type { WalkOptions, WalkResult } from '../health/walker.ts'
 import { withScratchSet } from '../home/scratch.ts'
 import { listOwnRecords, type OwnRecordsDeps } from '../names/own-refs.ts'
+import { ownKeyIds } from '../shell/own-keys.ts'
 import { namesOf } from '../shell/peer-names.ts'
 import { privatePeers } from '../shell/queries.ts'
+import { CURRENT_KEYS } from '../shell/ref-pages.ts'
 import type { Shell } from '../shell/shell.ts'
-import { checkLockedStates } from './lock-check.ts'
+import { checkLockedStates, concernsLocks } from './lock-check.ts'
 import { checkName, type NameCheckDeps, scopeOf, type Walk } from './name-check.ts'
 
 export type NameWalkDeps = NameCheckDeps & OwnRecordsDeps & Pick<Shell, 'home' | 'locks'>
@@ -24,7 +27,7 @@ export type NameWalkDeps = NameCheckDeps & OwnRecordsDeps & Pick<Shell, 'home' |
 const WORK_MS = 100
 
 export function findLosses(shell: NameWalkDeps, options: WalkOptions): Promise<WalkResult> {
-  return walkOwnNames(shell, options, async (walk, listed) => {
+  return walkOwnNames(shell, options, [CURRENT_KEYS], async (walk, listed) => {
     const names = listed.filter(({ kind }) => kind !== 'claim-group')
     // A name with accepted losses is known to lack blocks, which is no reason to walk each of the others.
     const { damaged = [], sound = [] } = Object.groupBy(names, ({ damage }) =>
@@ -45,19 +48,19 @@ export async function walkTogether(walk: Walk, names: readonly Retention[]): Pro
   return isAnyMissing
 }
 
-/** Lists the user's names, and has `visit` check them. */
+/**
+ * Lists the user's names, and has `visit` check each page.
+ * @param passes the listing keys of each pass over the records
+ */
 export function walkOwnNames(
   shell: NameWalkDeps,
   { signal, isBackground, needsAllNames = false }: WalkOptions,
-  visit: (walk: Walk, names: readonly Retention[]) => Promise<void>
+  passes: readonly (readonly string[])[],
+  visit: (walk: Walk, names: readonly Retention[], keys: readonly string[]) => Promise<void>
 ): Promise<WalkResult> {
   return withScratchSet(shell.home.path, async (set) => {
-    const peers = privatePeers(shell)
-    const { names, responders, unfolded } = await listOwnRecords(shell)
-    const silent = (shell.claimer.shared ? [shell.id, ...peers] : []).filter((id) => !responders.includes(id))
-    const gap = silent.length > 0 ? `the names on ${namesOf(shell, silent)} could not be listed` : unfolded[0]
-    const result: WalkResult = { lost: [], lostBlocks: 0, gap }
-    if (needsAllNames && gap !== undefined) return result
+    const listers = shell.claimer.shared ? [shell.id, ...privatePeers(shell)] : []
+    const result: WalkResult = { lost: [], lostBlocks: 0, gap: undefined }
     const onGap = (reason: string): void => {
       result.gap ??= reason
     }
@@ -65,8 +68,21 @@ export function walkOwnNames(
     const scan = createBlockScan(shell, set, options)
     const uncachedScan = createBlockScan({ ...shell, reads: shell.reads.uncached }, set, options)
     const walk = { shell, set, scan, uncachedScan, result, generation: 0 }
-    await visit(walk, names)
-    await checkLockedStates(walk, shell.locks, names)
+    const lockedRoots = new Set(shell.locks.of(ownKeyIds(shell)).map(({ root }) => `${root}`))
+    const lockRecords: Retention[] = []
+    for (const keys of passes) {
+      for await (const { names, responders, unfolded } of listOwnRecords(shell, { keys, signal })) {
+        const silent = listers.filter((id) => !responders.includes(id))
+        const gap =
+          silent.length > 0 ? `the names on ${namesOf(shell, silent)} could not be listed` : unfolded[0]
+        result.gap ??= gap
+        if (needsAllNames && gap !== undefined) return result
+        await visit(walk, names, keys)
+        if (lockedRoots.size > 0)
+          lockRecords.push(...names.filter((name) => concernsLocks(name, lockedRoots)))
+      }
+    }
+    await checkLockedStates(walk, shell.locks, lockRecords)
     return result
   })
 }

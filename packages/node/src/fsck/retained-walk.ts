@@ -1,9 +1,8 @@
 /** The walk of the trees that a name retains, for the mark, the sweep and `fsck`. It reads no leaves. */
 import { keyOf } from '@cairn/blocks'
 import { type BlockKey, type CairnError, type Reach, sleepingBlockOf } from '@cairn/core'
-import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
-import { type FoundBlock, hex, type TreeWalkDeps, walkTrees } from '../blocks/tree-walk.ts'
+import { type FoundBlock, hex, type TreeWalkDeps, type VisitedSet, walkTrees } from '../blocks/tree-walk.ts'
 import { reachesBelow } from '../claims/trees.ts'
 
 /** Unreadable folders of one name after which its walk ends. Each costs a request to every node. */
@@ -15,7 +14,7 @@ export interface RetainedWalk {
   readonly shell: TreeWalkDeps
   readonly signal: AbortSignal
   /** The visited nodes. Their entries begin with the generation, in eight digits. */
-  readonly visited: ScratchSet
+  readonly visited: VisitedSet
   /** Walks of one generation skip each other's nodes. Raised when those must be visited again. */
   generation: number
 }
@@ -37,6 +36,7 @@ export async function walkRetained(
 ): Promise<UnreadableFolder[]> {
   const unreadable: UnreadableFolder[] = []
   for (const [reach, roots] of trees) {
+    if (roots.length === 0) continue
     const reachOf = reachesBelow(reach, roots)
     let missing = 0
     // A fork may lack blocks, so other names must not rely on its walk.

@@ -15,6 +15,7 @@ import {
   registerCodec,
   SIBLINGS_MAX,
   SLOTS,
+  storedRef,
   struct,
   text,
   varint
@@ -202,10 +203,11 @@ async function release(
   await shell.drained()
   const names = await shell.during(shell.claims.releaseNow(scope))
   const unreleased = new Set([...names.pending, ...names.withFallbacks])
-  const records = [...core.refs.table.stored].flatMap(([id, { entry }]) => [
-    ...entry.rivals,
-    ...(entry.best !== undefined && unreleased.has(id) ? [entry.best] : [])
-  ])
+  const { table } = core.refs
+  const records = [
+    ...table.stored.values().flatMap(({ entry }) => entry.rivals),
+    ...[...unreleased].flatMap((id) => storedRef(table, id)?.entry.best ?? [])
+  ]
   const signers = ownKeyIds(shell)
   const of = (kind: 'ref' | 'upload', id: string) =>
     signers.map((owner) => claimantOf({ kind, owner, id }, crypto.sha256))

@@ -1,6 +1,7 @@
 /**
  * One sweep, by the rules in `core/src/gc/leaks.ts`. It walks all retained trees, and then looks through this
- * node's index for live claims on blocks that the walk has not reached.
+ * node's index for live claims on blocks that the walk has not reached. It keeps no record of the walk, so it
+ * finds those behind such claims in a further listing, and walks what they have added since.
  */
 import { randomInt } from 'node:crypto'
 import { keyOf } from '@cairn/blocks'
@@ -21,16 +22,30 @@ import { blocksIn } from '../blocks/owners.ts'
 import type { TreeWalkDeps } from '../blocks/tree-walk.ts'
 import { rootsByReach } from '../claims/trees.ts'
 import { FULL_DISK_ENTRIES_MAX, withScratchSet } from '../home/scratch.ts'
-import { listRecords } from '../names/record-listing.ts'
+import { ALL_KEYS, listRecords, type RecordListingDeps } from '../names/record-listing.ts'
 import { type OwnKeysDeps, ownKey } from '../shell/own-keys.ts'
 import type { Shell } from '../shell/shell.ts'
-import { walkRetained } from './retained-walk.ts'
-import { addLeak, createJudge, type FoundLeak, type SuspectsDeps, type UnreachedClaim } from './suspects.ts'
+import { type RetainedWalk, type UnreadableFolder, walkRetained } from './retained-walk.ts'
+import {
+  addLeak,
+  createJudge,
+  type FoundLeak,
+  inBatches,
+  type SuspectsDeps,
+  type UnreachedClaim
+} from './suspects.ts'
 
-export type SweepDeps = SuspectsDeps & TreeWalkDeps & MakeDeps & OwnKeysDeps & Pick<Shell, 'home' | 'store'>
+export type SweepDeps = SuspectsDeps &
+  RecordListingDeps &
+  TreeWalkDeps &
+  MakeDeps &
+  OwnKeysDeps &
+  Pick<Shell, 'home' | 'store'>
 
 /** Claimants that one sweep suspects. The others wait for a later sweep. */
 const SUSPECTS_MAX = 10_000
+/** Prefix of the unreadable names in the scratch set. The visited nodes have lower ones. */
+const UNREADABLE = 'f0'
 
 export interface SweepResult {
   readonly suspects: Map<string, number>
@@ -42,26 +57,74 @@ export interface SweepResult {
   isClean: boolean
 }
 
-export async function runSweep(
-  shell: SweepDeps,
-  history: SweepHistory,
-  signal: AbortSignal
-): Promise<SweepResult> {
-  const { names, unfolded } = await listRecords(shell, undefined, { currentOnly: true })
-  const { reached, unreadable } = await walkAll(shell, names, signal)
-  const result: SweepResult = {
-    suspects: new Map(),
-    leaks: new Map(),
-    orphans: 0,
-    isClean: unreadable.size === 0 && unfolded.length === 0
+interface Sweep extends RetainedWalk {
+  readonly shell: SweepDeps
+  readonly history: SweepHistory
+  readonly reached: KeyFilter
+  readonly result: SweepResult
+  /** The claims in `result.leaks`. */
+  leaked: number
+}
+
+export function runSweep(shell: SweepDeps, history: SweepHistory, signal: AbortSignal): Promise<SweepResult> {
+  const sweepWith = async (visited: ScratchSet): Promise<SweepResult> => {
+    const reached = createKeyFilter(randomInt(2 ** 31))
+    const result: SweepResult = { suspects: new Map(), leaks: new Map(), orphans: 0, isClean: true }
+    const sweep: Sweep = { shell, signal, visited, generation: 0, history, reached, result, leaked: 0 }
+    for await (const { names, unfolded } of listRecords(shell, { signal })) {
+      if (unfolded.length > 0) result.isClean = false
+      await walkNames(sweep, names)
+    }
+    for await (const batch of inBatches(unreachedClaims(shell, reached, signal))) {
+      if (result.suspects.size >= SUSPECTS_MAX) {
+        result.isClean = false
+        break
+      }
+      await judgeBatch(sweep, batch)
+    }
+    return result
   }
-  const judge = createJudge(shell, names, async (key, claimant) => {
-    const claim = (await shell.store.known(key))?.claims.find((one) => one.claimant === claimant)
-    return claim && changeOf(shell, claim.proof)
+  return withScratchSet(shell.home.path, sweepWith, FULL_DISK_ENTRIES_MAX)
+}
+
+/** Adds the retained blocks to the filter, and notes the names that may retain others. */
+async function walkNames(sweep: Sweep, names: readonly Retention[]): Promise<void> {
+  const { signal, visited, reached, result } = sweep
+  const addUnreadable = ({ record }: Retention): Promise<void> => {
+    result.isClean = false
+    return visited.add([UNREADABLE + record.id])
+  }
+  for (const name of names) {
+    let folders: readonly UnreadableFolder[]
+    try {
+      folders = await walkRetained(sweep, rootsByReach(name), (blocks) => {
+        for (const { cid } of blocks) reached.add(keyOf(cid))
+      })
+    } catch (error) {
+      if (signal.aborted || !CairnError.is(error)) throw error
+      await addUnreadable(name)
+      sweep.generation++ // some visited nodes have not been read
+      continue
+    }
+    if (folders.length > 0 && name.damage !== 'accepted') await addUnreadable(name)
+  }
+}
+
+async function judgeBatch(sweep: Sweep, batch: readonly UnreachedClaim[]): Promise<void> {
+  const { shell, signal, visited, history, reached, result } = sweep
+  const judge = await createJudge(shell, batch, {
+    async changeBehind(key, claimant) {
+      const claim = (await shell.store.known(key))?.claims.find((one) => one.claimant === claimant)
+      return claim && changeOf(shell, claim.proof)
+    },
+    listAll: () => listRecords(shell, { keys: ALL_KEYS, signal })
   })
-  let leaked = 0
-  for await (const unreached of unreachedClaims(shell, reached, signal)) {
-    const suspect = await judge(unreached)
+  await walkNames(sweep, judge.names)
+  const ids = judge.names.map(({ record }) => record.id)
+  const isUnreadable = await visited.has(ids.map((id) => UNREADABLE + id))
+  const unreadable = new Set(ids.filter((_, i) => isUnreadable[i]))
+  for (const unreached of batch.filter(({ key }) => !reached.mayHave(key))) {
+    const suspect = await judge.suspectOf(unreached)
     if (suspect === 'unknown') {
       result.isClean = false
       continue
@@ -75,32 +138,8 @@ export async function runSweep(
       result.suspects.set(claimant, Math.max(sequence, result.suspects.get(claimant) ?? 0))
     if (!wasSuspected(history, register)) continue
     if (kind === 'orphaned') result.orphans++
-    else if (++leaked <= LEAKS_MAX) addLeak(result.leaks, suspect, kind)
+    else if (++sweep.leaked <= LEAKS_MAX) addLeak(result.leaks, suspect, kind)
   }
-  return result
-}
-
-/** Returns the retained blocks, and the ids of the names that may retain others. */
-async function walkAll(shell: SweepDeps, names: readonly Retention[], signal: AbortSignal) {
-  const reached = createKeyFilter(randomInt(2 ** 31))
-  const unreadable = new Set<string>()
-  const walkNames = async (visited: ScratchSet): Promise<void> => {
-    const walk = { shell, signal, visited, generation: 0 }
-    for (const name of names) {
-      try {
-        const folders = await walkRetained(walk, rootsByReach(name), (blocks) => {
-          for (const { cid } of blocks) reached.add(keyOf(cid))
-        })
-        if (folders.length > 0 && name.damage !== 'accepted') unreadable.add(name.record.id)
-      } catch (error) {
-        if (signal.aborted || !CairnError.is(error)) throw error
-        unreadable.add(name.record.id)
-        walk.generation++ // some visited nodes have not been read
-      }
-    }
-  }
-  await withScratchSet(shell.home.path, walkNames, FULL_DISK_ENTRIES_MAX)
-  return { reached, unreadable }
 }
 
 async function* unreachedClaims(

@@ -5,9 +5,11 @@
  */
 import {
   isVerified,
+  LISTING_KEYS,
   list,
   needsWalkNow,
   optional,
+  type PeerId,
   struct,
   text,
   varint,
@@ -110,7 +112,8 @@ export function createLossCheck(shell: LossCheckDeps, walker: Walker, marker: Lo
 }
 
 async function flaggedNames(shell: LossCheckDeps): Promise<LostName[]> {
-  const all = (await Promise.all(recoverableOwners(shell).map((owner) => shell.refs.list(owner)))).flat()
+  const listDamaged = (owner: PeerId) => shell.refs.list(owner, { keys: [LISTING_KEYS.damaged] })
+  const all = (await Promise.all(recoverableOwners(shell).map(listDamaged))).flat()
   return all.filter(isReportedDamage).map((ref) => lostNameOf(ref, 'current'))
 }
 

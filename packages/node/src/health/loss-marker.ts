@@ -10,10 +10,13 @@ import { attempt } from '../base/errors.ts'
 import { readIfExists, writeAtomically } from '../base/files.ts'
 import { serialQueue } from '../base/serial-queue.ts'
 import { listedNodes } from '../shell/node-list.ts'
+import { refPages } from '../shell/ref-pages.ts'
 import type { Shell } from '../shell/shell.ts'
 import { offlineDisks } from './local-faults.ts'
 
 const MARKER_FILE = 'possible-loss'
+/** Pages of refs that a command searches for one with a single copy. Beyond them it assumes that one has. */
+const SEARCHED_PAGES_MAX = 100
 
 export interface LossMarker {
   /** Call before blocks that may have no other copy are given up. Durable when it resolves. */
@@ -74,10 +77,13 @@ export function withLossMarker(
     if (dropsCopies) await set()
     return await change()
   }
-  const hasSingleCopies = async (): Promise<boolean> =>
-    shell.network.replicas === 1 ||
-    listedNodes(shell).length === 1 ||
-    (await shell.refs.list()).some(({ replicas }) => replicas === 1)
+  const hasSingleCopies = async (): Promise<boolean> => {
+    if (shell.network.replicas === 1 || listedNodes(shell).length === 1) return true
+    let pages = 0
+    for await (const refs of refPages(shell.refs))
+      if (++pages > SEARCHED_PAGES_MAX || refs.some(({ replicas }) => replicas === 1)) return true
+    return false
+  }
   const hasOfflineCopies = async (): Promise<boolean> =>
     offlineDisks(disks.list()).length > 0 && (await hasSingleCopies())
   return {

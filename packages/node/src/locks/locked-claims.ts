@@ -3,7 +3,7 @@
  * itself (`names/claim-groups.ts`). This file adds the entries that a thief or an earlier Cairn version has
  * dropped, and has them dropped when their locks end.
  */
-import { CairnError, internalRefKind, isPeerOnline, LISTING_KEYS } from '@cairn/core'
+import { CairnError, internalRefKind, isPeerOnline, LISTING_KEYS, LISTING_KEYS_MAX } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { RefRecordView } from '../api/refs.ts'
 import { LOCKED_ENTRY } from '../claims/claim-group-index.ts'
@@ -29,8 +29,7 @@ export function createLockedClaims(shell: LockedClaimsDeps, ownLocks: () => OwnL
   let reported: string | undefined
   return async () => {
     const locks = ownLocks()
-    const pinKeys = locks.map(({ root }) => LISTING_KEYS.named(`${root.toV1()}`))
-    const stored = await shell.refs.stored(ownKeyIds(shell), [LISTING_KEYS.names, ...pinKeys])
+    const stored = await shell.refs.stored(ownKeyIds(shell), keysFor(locks))
     const unpinned = withoutPins(locks, stored)
     const situation = [
       ...locks.map((lock) => `${lock.root} ${unpinned.includes(lock)}`),
@@ -38,13 +37,28 @@ export function createLockedClaims(shell: LockedClaimsDeps, ownLocks: () => OwnL
     ].join()
     if (situation === settled) return
     // A new machine may know a lock before it stores the pins of its siblings.
-    const refs = unpinned.length === 0 ? stored : await ownRefs(shell, shell.siblings.signers())
+    const refs = unpinned.length === 0 ? stored : await listGroupsAndPins(shell, unpinned)
     const [failure] = await updateGroups(shell, withoutPins(unpinned, refs), groupsAmong(refs))
     if (failure === undefined) settled = situation
     else if (failure.message !== reported)
       shell.log('info', `the claims of removed, locked states are updated later: ${failure.message}`)
     reported = failure?.message
   }
+}
+
+/** The listing keys of the claim groups, and of the pins of these states. */
+function keysFor(locks: readonly OwnLock[]): string[] {
+  return [LISTING_KEYS.names, ...locks.map(({ root }) => LISTING_KEYS.named(`${root.toV1()}`))]
+}
+
+async function listGroupsAndPins(
+  shell: LockedClaimsDeps,
+  locks: readonly OwnLock[]
+): Promise<RefRecordView[]> {
+  const listings: RefRecordView[][] = []
+  for (const keys = keysFor(locks); keys.length > 0;)
+    listings.push(await ownRefs(shell, shell.siblings.signers(), keys.splice(0, LISTING_KEYS_MAX)))
+  return listings.flat()
 }
 
 function withoutPins(locks: readonly OwnLock[], refs: readonly RefRecordView[]): OwnLock[] {

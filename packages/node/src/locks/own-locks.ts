@@ -3,6 +3,7 @@ import { openLabel, parseStateTitle } from '@cairn/blocks'
 import {
   claimGroupHash,
   groupOfPin,
+  LISTING_KEYS,
   type Lock,
   type LockedState,
   latestPresentMs,
@@ -64,7 +65,8 @@ export async function* lockOwnStates(shell: OwnLocksDeps, state: LockState): Asy
 
 /** A new machine may know a chain before it stores the pins of its siblings. */
 async function isListed(shell: OwnLocksDeps, backup: string): Promise<boolean> {
-  const groups = (await ownRefs(shell, shell.siblings.signers())).flatMap((ref) => groupOfPin(ref) ?? [])
+  const states = await ownRefs(shell, shell.siblings.signers(), [LISTING_KEYS.groupedPins])
+  const groups = states.flatMap((ref) => groupOfPin(ref) ?? [])
   return groups.some((group) => claimGroupHash(group) === backup)
 }
 

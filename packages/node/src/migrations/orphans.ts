@@ -9,12 +9,15 @@ import type { RefRecordView } from '../api/refs.ts'
 import { pinOf } from '../claims/pin-record.ts'
 import { isEscrow } from '../names/key-escrow.ts'
 import type { Pins } from '../names/pins.ts'
+import { refPages } from '../shell/ref-pages.ts'
 import type { Shell } from '../shell/shell.ts'
 
 type OrphansDeps = Pick<Shell, 'id' | 'refs' | 'secrets' | 'usable' | 'nameOf'>
 
 /** Owners in a report. More than a few can only be forgeries. */
 const OWNERS_MAX = 8
+/** A network of that version had no more refs. */
+const ORPHANS_MAX = 100_000
 
 /** What a ref has in common with its copy. */
 function keyOf(ref: RefRecordView): string {
@@ -37,14 +40,18 @@ async function isEncryptedWith(secret: Uint8Array, ref: RefRecordView): Promise<
 export async function findOrphans(shell: OrphansDeps, known: readonly PeerId[]): Promise<RenewedOwner[]> {
   const [secret] = await shell.secrets()
   if (secret === undefined) return []
-  const all = await shell.refs.list()
   const isKnown = ({ owner }: RefRecordView) => owner === shell.id || known.includes(owner)
-  const ofKnownPins = new Set(all.filter(isKnown).map(keyOf))
-  const orphans: RefRecordView[] = []
-  for (const ref of all) {
-    if (!isKnown(ref) && !ofKnownPins.has(keyOf(ref)) && (await isEncryptedWith(secret, ref)))
-      orphans.push(ref)
+  const foreign: RefRecordView[] = []
+  for await (const refs of refPages(shell.refs)) {
+    for (const ref of refs)
+      if (foreign.length < ORPHANS_MAX && !isKnown(ref) && (await isEncryptedWith(secret, ref)))
+        foreign.push(ref)
   }
+  if (foreign.length === 0) return []
+  const uncopied = new Set(foreign.map(keyOf))
+  for await (const refs of refPages(shell.refs))
+    for (const ref of refs.filter(isKnown)) uncopied.delete(keyOf(ref))
+  const orphans = foreign.filter((ref) => uncopied.has(keyOf(ref)))
   const byOwner = [...Map.groupBy(orphans, ({ owner }) => owner)].slice(0, OWNERS_MAX)
   return byOwner.map(([owner, refs]) => summaryOf(shell, owner, refs))
 }
@@ -57,7 +64,9 @@ export async function adoptOrphans(
 ): Promise<Pick<LeaseRenewal, 'owners' | 'failed'>> {
   const copied: RefRecordView[] = []
   const failed: LeaseRenewal['failed'] = []
-  for (const ref of await shell.refs.list(owner)) {
+  const orphans: RefRecordView[] = []
+  for await (const refs of refPages(shell.refs, owner)) if (orphans.push(...refs) >= ORPHANS_MAX) break
+  for (const ref of orphans) {
     if (ref.name === KEYS_BUCKET || isEscrow(ref)) continue
     const pin = pinOf(ref)
     try {

@@ -13,7 +13,9 @@ import {
   decodePin,
   encodeFields,
   friendsView,
+  LISTING_KEYS,
   needsFriendsConfiguration,
+  type RefRecord,
   refId,
   toUtf8
 } from '@cairn/core'
@@ -37,7 +39,7 @@ const FOLDER = 'siblings'
  * An entry is flagged as a pin but not named by a CID, so clients of every version list it neither as a name
  * nor as a pin.
  */
-export function isEscrow(ref: RefRecordView): boolean {
+export function isEscrow(ref: RefRecordView | RefRecord): boolean {
   const pin = decodePin(ref)
   return pin?.isWellFormed === true && pin.escrowedKey !== undefined
 }
@@ -67,7 +69,7 @@ export function escrowOf({ home, network, core, crypto, refs, log }: EscrowDeps,
     }
   }
   return {
-    keys: async () => (await refs.list(owner.id)).flatMap(open),
+    keys: async () => (await refs.list(owner.id, { keys: [LISTING_KEYS.pins] })).flatMap(open),
     async needsOtherVoters() {
       const friends = friendsView(core.refs, core.holders)
       if (friends === undefined) return false

@@ -22,6 +22,7 @@ import {
   type SiblingContext,
   siblingRoundMs
 } from '@cairn/core'
+import type { RefRecordView } from '../api/refs.ts'
 import { asCairnError } from '../base/errors.ts'
 import { serialQueueByKey } from '../base/serial-queue.ts'
 import { pinOf } from '../claims/pin-record.ts'
@@ -30,6 +31,7 @@ import { addKeyNames } from '../home/key-names.ts'
 import { isAmongFriends } from '../home/network.ts'
 import type { Siblings } from '../shell/people.ts'
 import type { RefName } from '../shell/reads.ts'
+import { refPages } from '../shell/ref-pages.ts'
 import type { Shell } from '../shell/shell.ts'
 import { setPinRef } from './pin-updates.ts'
 
@@ -60,6 +62,8 @@ const SECRET_POLL_MS = 2_000
 /** The longest that a start waits for the siblings' keys, ms. The search continues in the background. */
 const START_MS = 10_000
 const START_POLL_MS = 50
+/** Failures that a round reports. */
+const FAILURES_MAX = 1_000
 
 interface Round {
   /** Signing keys whose names are renewed too. */
@@ -79,7 +83,7 @@ export interface LeaseRenewer {
 interface State {
   shell: LeaseRenewalDeps
   siblings: Siblings
-  /** The hashes of the records in the last round, by ref id. */
+  /** The hashes of the records in the last round whose blocks this node claims, by ref id. */
   listed: Map<string, string>
 }
 
@@ -153,22 +157,28 @@ async function renewAll(state: State, { keys, offlineOnly }: Round, isByUser: bo
   const owners: RenewedOwner[] = []
   const failed: LeaseRenewal['failed'] = []
   const listed = new Map<string, string>()
-  for (const owner of new Set([...siblings, ...keys, ...(siblings.length > 0 ? [shell.id] : [])])) {
+  const toRenew = new Set([...siblings, ...keys, ...(siblings.length > 0 ? [shell.id] : [])])
+  const claimed = new Set(toRenew.size > 0 ? await shell.claims.claimedNames() : [])
+  const renewRef = async (ref: RefRecordView, renewed: RenewedOwner): Promise<void> => {
+    const { owner, name } = ref
+    const record = recordOfView(shell, ref)
+    const isDue = !offlineOnly || keys.includes(owner) || needsRenewal(context, owner)
+    const isOwn = siblings.includes(owner) || owner === shell.id
+    if (isOwn && (isDue || claimed.has(record.id))) listed.set(record.id, record.hash)
+    try {
+      await renewOne(state, context, record, isDue)
+      if (recordType(ref) !== 'claim-group') renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
+    } catch (error) {
+      if (!CairnError.is(error)) throw error
+      shell.usable()
+      if (failed.length < FAILURES_MAX) failed.push({ owner, name, reason: error.message })
+    }
+  }
+  for (const owner of toRenew) {
     const renewed = { id: owner, name: shell.nameOf(owner), names: 0, pins: 0 }
-    const refs = await shell.refs.list(owner)
-    if (owner !== shell.id && !siblings.includes(owner)) await watchForLosses(shell, refs)
-    for (const ref of refs) {
-      if (ref.name === KEYS_BUCKET) continue
-      const record = recordOfView(shell, ref)
-      if (siblings.includes(owner) || owner === shell.id) listed.set(record.id, record.hash)
-      try {
-        await renewOne(state, context, record, !offlineOnly || keys.includes(owner))
-        if (recordType(ref) !== 'claim-group') renewed[pinOf(ref) === undefined ? 'names' : 'pins']++
-      } catch (error) {
-        if (!CairnError.is(error)) throw error
-        shell.usable()
-        failed.push({ owner, name: ref.name, reason: error.message })
-      }
+    for await (const refs of refPages(shell.refs, owner)) {
+      if (owner !== shell.id && !siblings.includes(owner)) await watchForLosses(shell, refs, claimed)
+      for (const ref of refs) if (ref.name !== KEYS_BUCKET) await renewRef(ref, renewed)
     }
     if (owner !== shell.id) owners.push(renewed)
   }
@@ -177,8 +187,11 @@ async function renewAll(state: State, { keys, offlineOnly }: Round, isByUser: bo
 }
 
 /** No earlier walk has covered the names of a signing key that are new here, so the loss token changes. */
-async function watchForLosses(shell: LeaseRenewalDeps, refs: readonly RefName[]): Promise<void> {
-  const claimed = new Set(await shell.claims.claimedNames())
+async function watchForLosses(
+  shell: LeaseRenewalDeps,
+  refs: readonly RefName[],
+  claimed: ReadonlySet<string>
+): Promise<void> {
   const ids = refs.map((ref) => refId(ref, shell.crypto.sha256)).filter((id) => !claimed.has(id))
   if (await addKeyNames(shell.home.path, ids)) shell.losses.record()
 }
@@ -187,9 +200,9 @@ async function renewOne(
   { shell, siblings }: State,
   context: SiblingContext,
   record: RefRecord,
-  isRequested: boolean
+  isDue: boolean
 ): Promise<void> {
-  if (isRequested || needsRenewal(context, record.owner)) await shell.claims.claimCommitted(record)
+  if (isDue) await shell.claims.claimCommitted(record)
   if (!needsVotersFromSibling(context, record)) return
   const by = siblings.signers().find(({ id }) => id === record.owner)
   // A pin that was made at night may have had few voters, and needs no quorum.

@@ -1,8 +1,9 @@
-/** Listings of names: the union of what the online nodes know, or one that is confirmed by quorums. */
+/** The listing of names that is confirmed by quorums. */
 import {
   CairnError,
   DIRECTORY_NAME,
   directoryPhase,
+  isPeerOnline,
   knowEveryName,
   mayBeSuperseded,
   type PeerId,
@@ -22,13 +23,11 @@ type Listed = RefAction & { type: 'refs-listed' }
 /** Concurrent quorum reads of one listing. */
 const READS_MAX = 16
 
-/** The names that have a root, sorted. */
-export function namesIn(shell: Omit<ListingDeps, 'refs'>, listed: Listed): RefRecordView[] {
-  return sorted(recordsIn(shell, listed).map((record) => recordView(shell, record)))
-}
-
 /** Includes every creation and removal that was acknowledged before the call. @throws TOO_FEW_REPLICAS */
-export async function latestNames(shell: ListingDeps, list: () => Promise<Listed>): Promise<RefRecordView[]> {
+export async function latestNames(
+  shell: ListingDeps,
+  list: (currentOnly: boolean) => Promise<Listed>
+): Promise<RefRecordView[]> {
   const { refs, holders } = shell.core
   const latest = (owner: PeerId, name: string) => shell.refs.get({ owner, name }, { latest: true })
   const phase = directoryPhase(refs, holders)
@@ -38,7 +37,11 @@ export async function latestNames(shell: ListingDeps, list: () => Promise<Listed
       throw CairnError.is(cause, 'TOO_FEW_REPLICAS') ? incomplete(cause) : cause
     })
   }
-  const listed = await list()
+  // A removal names the voters that may have created the name again. That matters only if one is absent.
+  const roster = [...(refs.roster?.nodes.keys() ?? [])]
+  const isAllOnline = roster.length > 0 && roster.every((peer) => isPeerOnline(holders, peer))
+  let listed = await list(isAllOnline)
+  if (isAllOnline && !roster.every((peer) => listed.responders.includes(peer))) listed = await list(false)
   const responders = new Set(listed.responders)
   if (!knowEveryName(refs, responders)) throw incomplete()
   const records = recordsIn(shell, listed)

@@ -8,8 +8,7 @@ import type { RefRecordView } from '../api/refs.ts'
 import { readKeyNames } from '../home/key-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { isEscrow } from './key-escrow.ts'
-import { listRecords, type RecordListing, type RecordListingDeps } from './record-listing.ts'
-import { recordView } from './ref-views.ts'
+import { type ListedPage, listRecords, type RecordListingDeps, type RecordQuery } from './record-listing.ts'
 
 type OwnRefsDeps = Pick<Shell, 'id' | 'network' | 'refs'>
 export type OwnRecordsDeps = OwnRefsDeps &
@@ -22,8 +21,14 @@ export function ownersOfUser(shell: OwnRefsDeps, siblings: Signers): (PeerId | u
   return hasOneOwner(shell.network) ? [undefined] : [shell, ...siblings].map(({ id }) => id)
 }
 
-export async function ownRefs(shell: OwnRefsDeps, siblings: Signers): Promise<RefRecordView[]> {
-  return (await Promise.all(ownersOfUser(shell, siblings).map((owner) => shell.refs.list(owner)))).flat()
+/** The user's refs that have any of these listing keys. */
+export async function ownRefs(
+  shell: OwnRefsDeps,
+  siblings: Signers,
+  keys: readonly string[]
+): Promise<RefRecordView[]> {
+  const owners = ownersOfUser(shell, siblings)
+  return (await Promise.all(owners.map((owner) => shell.refs.list(owner, { keys })))).flat()
 }
 
 /** The names and the backup states of these owners, which store their own refs. */
@@ -38,15 +43,15 @@ export function storedStatesOf(
  * The user's records that retain blocks. They include the names of signing keys that this node has stored or
  * renewed, which use its quota and its lease.
  */
-export async function listOwnRecords(shell: OwnRecordsDeps): Promise<RecordListing> {
+export async function* listOwnRecords(
+  shell: OwnRecordsDeps,
+  query: Omit<RecordQuery, 'isWanted'> = {}
+): AsyncGenerator<ListedPage, void> {
   const owners = new Set([shell, ...shell.siblings.signers()].map(({ id }) => id))
   const ownsAll = hasOneOwner(shell.network)
   const lists = ownsAll ? [] : await Promise.all([shell.claims.claimedNames(), readKeyNames(shell.home.path)])
   const claimed = new Set(lists.flat())
   const isOwn = ({ id, owner }: RefRecord): boolean => ownsAll || owners.has(owner) || claimed.has(id)
-  return await listRecords(
-    shell,
-    (record) => record.root !== undefined && isOwn(record) && !isEscrow(recordView(shell, record)),
-    { currentOnly: true }
-  )
+  const isWanted = (record: RefRecord) => record.root !== undefined && isOwn(record) && !isEscrow(record)
+  yield* listRecords(shell, { ...query, isWanted })
 }

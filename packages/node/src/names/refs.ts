@@ -8,6 +8,7 @@ import {
   CairnError,
   createCommitPauses,
   distancesOf,
+  LISTING_KEYS,
   type RefAction,
   type RefRecord,
   refId,
@@ -28,7 +29,7 @@ import { servePauses } from './commit-pauses.ts'
 import { finalEntry, finalRecord, finalRecords, isAbsent } from './final-records.ts'
 import { createGoneSync } from './gone-sync.ts'
 import { fenceUpload, raiseHorizon } from './horizon.ts'
-import { latestNames, namesIn, recordsIn } from './listing.ts'
+import { latestNames } from './listing.ts'
 import { createBucketLogs, listFolded, withLogFolded } from './open-logs.ts'
 import { createPinRetirement } from './pin-retirement.ts'
 import { createPutIds } from './put-ids.ts'
@@ -73,24 +74,15 @@ export function createNodeRefs(shell: RefsComponents, files: RefFiles): NodeRefs
     },
     draft: async (want) => draftView(await draftOf(state, want, { isForClient: true })),
     propose: (bytes, name, updateOptions = {}) => proposeRef(state, bytes, { name, updateOptions }),
-    async list(owner, { latest = false, keys } = {}) {
-      if (keys !== undefined && !latest) return (await selectRefs(state, [owner], { keys })).refs
-      // For `latest`, a removal names the voters that may have created the name again.
-      const list = () =>
-        ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly: !latest, withoutPins: latest })
-      if (!latest) return namesIn(shell, await list())
+    async list(owner, { latest = false, keys = [LISTING_KEYS.names] } = {}) {
+      if (!latest) return (await selectRefs(state, [owner], { keys })).refs
+      const list = (currentOnly: boolean) =>
+        ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly, withoutPins: true })
       return await latestNames({ ...shell, refs: { get: (ref) => getRef(state, ref, true) } }, list)
     },
     page(owners, selection, { checkpoints = false } = {}) {
       const select = () => selectRefs(state, owners, selection)
       return checkpoints ? listFolded(state, select, ({ refs }) => refs) : select()
-    },
-    records(owner, { currentOnly = false } = {}) {
-      const list = async () => {
-        const listed = await ask<'refs-listed'>(state, { type: 'ref-list', owner, currentOnly })
-        return { records: recordsIn(shell, listed), responders: listed.responders }
-      }
-      return listFolded(state, list, ({ records }) => records)
     },
     recordPage: (owner, selection) => selectRecords(state, owner, selection),
     async stored(owners, keys) {

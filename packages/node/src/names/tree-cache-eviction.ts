@@ -3,7 +3,7 @@
  * reads an unchanged folder, but needs it on the day that it changes. The walk reads only this node's disk.
  */
 import { canName, keyOf } from '@cairn/blocks'
-import type { BlockKey, Retention } from '@cairn/core'
+import { type BlockKey, LISTING_KEYS } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import { CID } from 'multiformats/cid'
 import { asCairnError } from '../base/errors.ts'
@@ -16,6 +16,7 @@ import type { Shell } from '../shell/shell.ts'
 import { listOwnRecords, type OwnRecordsDeps } from './own-refs.ts'
 
 type EvictionDeps = Pick<Shell, 'home' | 'store' | 'reads'>
+type RootGroups = AsyncIterable<CID[]> | Iterable<CID[]>
 
 /** Interval of the check whether a pass is due, ms. Short enough for a laptop that is seldom on. */
 const CHECK_INTERVAL_MS = 600_000
@@ -40,8 +41,7 @@ export function startTreeCacheEviction(
     if (!cache.isEnabled()) return
     const { bytes, evictedMs } = await cache.table.totals()
     if (bytes < cache.bytesMax && Math.abs(Date.now() - evictedMs) < PASS_INTERVAL_MS) return
-    const { names } = await listOwnRecords(shell)
-    await evictFromTreeCache(shell, cache, names, stopped.signal)
+    await evictFromTreeCache(shell, cache, retainedRoots(shell, stopped.signal), stopped.signal)
   }
   const stop = runPeriodically(CHECK_INTERVAL_MS, evictIfDue, (error) =>
     shell.log('warn', `could not clean up the cache of folders: ${asCairnError(error).message}`)
@@ -52,21 +52,26 @@ export function startTreeCacheEviction(
   }
 }
 
-/** If the cache is full, only reached blocks stay, and the current states of names are walked first. */
+/** The current states of names come first. */
+async function* retainedRoots(shell: OwnRecordsDeps, signal: AbortSignal): AsyncGenerator<CID[], void> {
+  for await (const { names } of listOwnRecords(shell, { keys: [LISTING_KEYS.names], signal })) {
+    const trees = names.flatMap(({ kind, trees }) => (kind === 'name' ? trees : []))
+    yield trees.flatMap(({ root, reach }) => (reach === 'current' ? CID.decode(root) : []))
+  }
+  for await (const { names } of listOwnRecords(shell, { signal }))
+    yield names.flatMap(({ trees }) => trees.map(({ root }) => CID.decode(root)))
+}
+
+/** If the cache is full, only the blocks below the first groups of roots stay, as far as they fit. */
 export function evictFromTreeCache(
   shell: EvictionDeps,
   cache: OpenTreeCache,
-  names: readonly Pick<Retention, 'kind' | 'trees'>[],
+  groups: RootGroups,
   signal?: AbortSignal
 ): Promise<void> {
   return withScratchSet(shell.home.path, async (set) => {
     const isFull = (await cache.table.totals()).bytes >= cache.bytesMax
-    const trees = names.flatMap(({ kind, trees }) =>
-      trees.map(({ root, reach }) => ({ root, isCurrent: kind === 'name' && reach === 'current' }))
-    )
-    const rootsOf = (isCurrent: boolean) =>
-      trees.filter((tree) => tree.isCurrent === isCurrent).map(({ root }) => CID.decode(root))
-    await addReached(shell, cache, [rootsOf(true), rootsOf(false)], { set, signal })
+    await addReached(shell, cache, groups, { set, signal })
     let last: BlockKey | undefined
     for (;;) {
       signal?.throwIfAborted()
@@ -90,13 +95,13 @@ export function evictFromTreeCache(
 async function addReached(
   shell: EvictionDeps,
   cache: OpenTreeCache,
-  groups: readonly CID[][],
+  groups: RootGroups,
   { set, signal }: { set: ScratchSet; signal: AbortSignal | undefined }
 ): Promise<void> {
   const get = async (cid: CID) => (await cache.read(keyOf(cid))) ?? (await getLocal(shell, cid))
   const local = { reads: { ...shell.reads, get } }
   let freeBytes = cache.bytesMax * RETAINED_SHARE
-  for (const roots of groups) {
+  for await (const roots of groups) {
     for await (const found of walkTrees(local, roots, { visited: set, prefix: VISITED, signal })) {
       const keys = found.flatMap(({ cid }) => (canName(cid) ? keyOf(cid) : []))
       const cached = (await cache.table.entries(keys)).filter((entry) => entry !== undefined)

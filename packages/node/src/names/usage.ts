@@ -1,8 +1,11 @@
 /**
  * Storage usage per name and pin, found by walking what each retains. A block that several retain counts
  * towards each, and is exclusive to none. Leaves are not read: their parents have their sizes.
+ *
+ * The records are listed page by page, and only those that may get a row of their own are kept.
  */
 import { keyOf, trashEntryOf } from '@cairn/blocks'
+import { LISTING_KEYS } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { NameUsage, UsageReport, WorkOptions } from '../api/node.ts'
@@ -13,7 +16,7 @@ import { rootsOfView } from '../claims/trees.ts'
 import { FULL_DISK_ENTRIES_MAX, withScratchSet } from '../home/scratch.ts'
 import type { Shell } from '../shell/shell.ts'
 import { sorted } from './listing.ts'
-import { logicalSizeOf } from './logical-size.ts'
+import { createLogicalSize, leafSizeOf } from './logical-size.ts'
 import { listOwnRecords, type OwnRecordsDeps } from './own-refs.ts'
 import { recordView } from './ref-views.ts'
 
@@ -24,48 +27,102 @@ const [BLOCK, VISITED] = ['01', '02']
 /** Hexadecimal digits of a name's number, and of a size. */
 const [NAME_DIGITS, SIZE_DIGITS] = [8, 14]
 
-export async function usageOf(
-  shell: UsageDeps,
-  { onProgress, signal, rows = Number.POSITIVE_INFINITY }: WorkOptions & { rows?: number | undefined } = {}
-): Promise<Omit<UsageReport, 'stored'>> {
-  const listed = (await listOwnRecords(shell)).names.filter(({ kind }) => kind !== 'claim-group')
-  const refs = sorted(listed.map(({ record }) => recordView(shell, record)))
-  const { names, rowOf } = rowsFor(refs, rows)
-  const count = async (set: ScratchSet) => {
-    for (const [done, ref] of refs.entries()) {
-      onProgress?.({ names: done, of: refs.length })
-      const number = rowOf.get(ref) as number
-      const usage = names[number] as NameUsage
-      for (const root of rootsOfView(ref)) {
-        usage.roots++
-        if (!(await addTree(shell, set, { number, root, signal }))) usage.unread++
-      }
-    }
-    return await sumUp(set, names, signal)
-  }
-  const total = await withScratchSet(shell.home.path, count, FULL_DISK_ENTRIES_MAX)
-  const logicalBytes = Math.max(total.bytes, await logicalSizeOf(shell, refs, signal))
-  await shell.summariesDelivered()
-  return { names, ...total, logicalBytes, garbage: shell.store.endedTotal() }
+/** The most rows of single names and pins. */
+const ROWS_MAX = 10_000
+
+interface Count {
+  readonly shell: UsageDeps
+  readonly set: ScratchSet
+  readonly signal: AbortSignal | undefined
+  /** The rows so far. Entries in the set refer to them by position. */
+  readonly names: NameUsage[]
+  /** The positions of the rows that sum up the rest, by owner and kind. */
+  readonly sums: Map<string, number>
 }
 
-/** Names come first, and then the largest pins. The rest share a row for each owner and kind. */
-function rowsFor(refs: readonly RefRecordView[], rowsMax: number) {
-  const ranked = refs
-    .map((ref) => ({ ref, bytes: pinOf(ref)?.bytes ?? Number.MAX_SAFE_INTEGER }))
-    .sort((a, b) => b.bytes - a.bytes)
-  const rest = new Set(ranked.slice(rowsMax).map(({ ref }) => ref))
+export async function usageOf(
+  shell: UsageDeps,
+  { onProgress, signal, rows = ROWS_MAX }: WorkOptions & { rows?: number | undefined } = {}
+): Promise<Omit<UsageReport, 'stored'>> {
   const names: NameUsage[] = []
-  const rowOf = new Map<RefRecordView, number>()
-  for (const ref of refs) if (!rest.has(ref)) rowOf.set(ref, names.push(newUsage(ref)) - 1)
-  for (const members of Map.groupBy(rest, (ref) => `${ref.owner} ${pinOf(ref) === undefined}`).values()) {
-    const { root: _root, trash: _trash, ...first } = newUsage(members[0] as RefRecordView)
-    const name = first.kind === 'pin' ? 'other pins' : 'other names'
-    const replicas = members.reduce((most, ref) => Math.max(most, ref.replicas), 0)
-    const row = names.push({ ...first, name, summed: members.length, sequence: 0, replicas }) - 1
-    for (const ref of members) rowOf.set(ref, row)
+  const logical = createLogicalSize(shell, signal)
+  const progress = { names: 0, of: 0 }
+  const countAll = async (set: ScratchSet) => {
+    const count: Count = { shell, set, signal, names, sums: new Map() }
+    const add = async (ref: RefRecordView, row: number): Promise<void> => {
+      onProgress?.({ ...progress })
+      await addRef(count, ref, row)
+      progress.names++
+    }
+    let largest: RankedRef[] = []
+    for await (const { refs, coverage } of listRefs(shell, signal)) {
+      progress.of = Math.round((progress.names + largest.length + refs.length) / coverage)
+      await logical.add(refs)
+      largest = [...largest, ...refs.map(ranked)].sort((a, b) => b.bytes - a.bytes)
+      for (const { ref } of largest.splice(Math.min(rows, ROWS_MAX))) await add(ref, summedRow(count, ref))
+    }
+    for (const ref of sorted(largest.map(({ ref }) => ref))) await add(ref, names.push(newUsage(ref)) - 1)
+    return await sumUp(set, names, signal)
   }
-  return { names, rowOf }
+  const total = await withScratchSet(shell.home.path, countAll, FULL_DISK_ENTRIES_MAX)
+  const logicalBytes = Math.max(total.bytes, await logical.total())
+  await shell.summariesDelivered()
+  const { single = [], summed = [] } = Object.groupBy(names, (row) => (row.summed ? 'summed' : 'single'))
+  return { names: [...single, ...summed], ...total, logicalBytes, garbage: shell.store.endedTotal() }
+}
+
+/** The names, and then the pins. `coverage` estimates the fraction of them that has been listed. */
+async function* listRefs(shell: UsageDeps, signal: AbortSignal | undefined) {
+  for (const key of [LISTING_KEYS.names, LISTING_KEYS.pins]) {
+    for await (const { names, next } of listOwnRecords(shell, { keys: [key], signal })) {
+      const refs = names.flatMap(({ kind, record }) =>
+        kind === 'claim-group' ? [] : recordView(shell, record)
+      )
+      // Ids are hashes, so the cursor advances evenly.
+      yield {
+        refs: sorted(refs),
+        coverage: next === undefined ? 1 : (Number.parseInt(next.slice(0, 8), 16) + 1) / 2 ** 32
+      }
+    }
+  }
+}
+
+interface RankedRef {
+  readonly ref: RefRecordView
+  readonly bytes: number
+}
+
+/** Names come first, and then the largest pins. */
+function ranked(ref: RefRecordView): RankedRef {
+  return { ref, bytes: pinOf(ref)?.bytes ?? Number.MAX_SAFE_INTEGER }
+}
+
+/** Adds a ref to the row that the rest of its owner and kind share, and returns the position of that row. */
+function summedRow({ names, sums }: Count, ref: RefRecordView): number {
+  const { root: _root, trash: _trash, ...usage } = newUsage(ref)
+  const name = usage.kind === 'pin' ? 'other pins' : 'other names'
+  const addRow = () => names.push({ ...usage, name, summed: 0, sequence: 0 }) - 1
+  const position = sums.getOrInsertComputed(`${ref.owner} ${name}`, addRow)
+  const row = names[position] as NameUsage
+  row.summed = (row.summed ?? 0) + 1
+  row.replicas = Math.max(row.replicas, ref.replicas)
+  return position
+}
+
+async function addRef(count: Count, ref: RefRecordView, number: number): Promise<void> {
+  const { shell, set, signal, names } = count
+  const usage = names[number] as NameUsage
+  // A row of its own shows whether a block can be read. Among millions of pins that would take hours.
+  const size = usage.summed === undefined ? undefined : leafSizeOf(ref)
+  for (const root of rootsOfView(ref)) {
+    usage.roots++
+    if (size !== undefined) await set.add([blockEntry(root, number, size)])
+    else if (!(await addTree(shell, set, { number, root, signal }))) usage.unread++
+  }
+}
+
+function blockEntry(cid: CID, number: number, size: number): string {
+  return BLOCK + keyOf(cid) + hex(number, NAME_DIGITS) + hex(size, SIZE_DIGITS)
 }
 
 function newUsage(ref: RefRecordView): NameUsage {
@@ -89,15 +146,14 @@ async function addTree(
   set: ScratchSet,
   { number, root, signal }: { number: number; root: CID; signal: AbortSignal | undefined }
 ): Promise<boolean> {
-  const name = hex(number, NAME_DIGITS)
   let isComplete = true
-  const walk = { visited: set, prefix: VISITED + name, signal }
+  const walk = { visited: set, prefix: VISITED + hex(number, NAME_DIGITS), signal }
   for await (const found of walkTrees(shell, [root], walk)) {
     const entries: string[] = []
     for (const block of found) {
       const { cid, size = 0, readError, decodeError } = await withSize(shell, block, walk)
       if ((readError ?? decodeError) !== undefined) isComplete = false
-      entries.push(BLOCK + keyOf(cid) + name + hex(size, SIZE_DIGITS))
+      entries.push(blockEntry(cid, number, size))
     }
     await set.add(entries)
   }

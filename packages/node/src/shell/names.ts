@@ -104,7 +104,10 @@ export interface NodeRefs {
   ): Promise<RefUpdate>
   draft(want: RefWant): Promise<RefDraft>
   propose(record: Uint8Array, name?: string, options?: RefUpdateOptions): Promise<RefOutcome>
-  /** With `keys`, lists only the refs that have one of them, except that a `latest` listing has all. */
+  /**
+   * The refs that have one of the `keys`, by default the names. A `latest` listing always has the names. All
+   * pins are too many for one array: see `refPages`.
+   */
   list(owner?: PeerId, options?: { latest?: boolean; keys?: readonly string[] }): Promise<RefRecordView[]>
   /**
    * A page of the refs of these owners, where undefined stands for all. With `checkpoints`, the roots of
@@ -115,14 +118,6 @@ export interface NodeRefs {
     selection: RefSelection,
     options?: { checkpoints?: boolean }
   ): Promise<RefPage>
-  /**
-   * The records of all names, and the nodes that listed theirs in full. With `currentOnly`, those of removed
-   * names may be missing, unless this node knows a fork of them.
-   */
-  records(
-    owner?: PeerId,
-    options?: { currentOnly?: boolean }
-  ): Promise<{ records: RefRecord[]; responders: PeerId[] }>
   /** A page of records, which may be removals. One of those may have been followed by a later record. */
   recordPage(owner: PeerId | undefined, selection: RefSelection): Promise<RecordPage>
   /** The current refs with any of these keys that this node stores itself. No other node is asked. */
@@ -165,7 +160,7 @@ export type RefAccess = Pick<
   NodeRefs,
   | 'get'
   | 'list'
-  | 'records'
+  | 'recordPage'
   | 'finalEntry'
   | 'finalRecord'
   | 'finalRecords'

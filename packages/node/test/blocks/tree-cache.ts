@@ -2,7 +2,6 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Block, cidOf, encodeDirectory, keyOf } from '@cairn/blocks'
-import type { Retention } from '@cairn/core'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { suite } from 'uvu'
@@ -24,11 +23,6 @@ function folder(...children: Block[]): Block {
   const bytes = encodeDirectory(children.map(({ cid }, i) => ({ name: `${i}`, cid: cid.bytes, size: 1 })))
   return { cid: cidOf(bytes, { codec: 'dag-pb' }), bytes }
 }
-
-const retaining = (kind: Retention['kind'], { cid }: Block): Pick<Retention, 'kind' | 'trees'> => ({
-  kind,
-  trees: [{ root: cid.bytes, reach: 'current', content: 'state' }]
-})
 
 function setUp(home: string, bytesMax: number) {
   const network = { isAnyOffline: true, online: [] as Block[] }
@@ -58,7 +52,12 @@ function setUp(home: string, bytesMax: number) {
     isReadable,
     readable: (...blocks: Block[]) => Promise.all(blocks.map((block) => isReadable(block))),
     put: (...blocks: Block[]) => uploads.put('', blocks),
-    pass: (...names: ReturnType<typeof retaining>[]) => evictFromTreeCache(shell, cache, names)
+    pass: (...roots: Block[]) =>
+      evictFromTreeCache(
+        shell,
+        cache,
+        roots.map(({ cid }) => [cid])
+      )
   }
 }
 
@@ -117,21 +116,21 @@ test('the fourth pass evicts what no record retains, and leaves all below a reta
     await put(inner, root)
     const { bytes } = await cache.table.totals()
     await put(removed)
-    for (let i = 0; i < 3; i++) await pass(retaining('pin', root))
+    for (let i = 0; i < 3; i++) await pass(root)
     assert.equal(await readable(removed), [true])
-    await pass(retaining('pin', root))
+    await pass(root)
     assert.equal(await readable(removed, root, inner, encrypted), [false, true, true, true])
     assert.is((await cache.table.totals()).bytes, bytes)
   }))
 
-test('a full cache accepts nothing until a pass, which prefers the current states of names', () =>
+test('a full cache accepts nothing until a pass, which prefers the first roots', () =>
   withCache(async ({ cache, put, pass, readable }) => {
     const [large, small] = [leaf(1, 7_500), leaf(2, 2_500)]
     const [current, earlier, next] = [folder(large), folder(small), folder(large, small)]
     await cache.add([large, small, current, earlier])
     await put(next)
     assert.equal(await readable(next), [false])
-    await pass(retaining('pin', earlier), retaining('name', current))
+    await pass(current, earlier)
     await put(next)
     assert.equal(await readable(current, large, earlier, small, next), [true, true, false, false, true])
   }, 10_000))

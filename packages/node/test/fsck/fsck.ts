@@ -206,16 +206,16 @@ fsck(
     await writeClaims(b, 'photos', [leak], true)
     let update: Promise<unknown> | undefined
     const { refs } = shellOf(a)
-    const { records } = refs
+    const { recordPage } = refs
     const changing = await a.fsck({
       repair: true,
       onProgress({ phase }) {
         if (phase !== 'scan') return
         update ??= b.refs.set('photos', { root: 'same', metadata: { a: 'b' } }, ownerOf(b))
-        refs.records = () => (update as Promise<unknown>).then(() => records())
+        refs.recordPage = (...args) => (update as Promise<unknown>).then(() => recordPage(...args))
       }
     })
-    refs.records = records
+    refs.recordPage = recordPage
     assert.equal([changing.changed, changing.leaked, await isProtected(leak)], [1, 0, true])
 
     await lose(net, named.leaf)

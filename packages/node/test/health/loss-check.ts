@@ -80,9 +80,9 @@ test(
     assert.ok(await flipBlock(net.home(2), keyOf(corrupt)))
     assert.is.not(await codeOf(net.at(2).get(corrupt)), 'resolved')
     for (const node of [a, b]) await reportsLoss(node, 'corrupt')
-    const walks = net.nodes.map((node) => shellOf(node).refs).map((refs) => ({ refs, records: refs.records }))
+    const walks = net.nodes.map((node) => shellOf(node).refs).map((refs) => ({ refs, read: refs.recordPage }))
     const { promise: resumed, resolve: resume } = Promise.withResolvers<void>()
-    for (const { refs, records } of walks) refs.records = () => resumed.then(() => records())
+    for (const { refs, read } of walks) refs.recordPage = (...args) => resumed.then(() => read(...args))
     shellOf(a).losses.record()
     assert.is((await b.status()).verdict, 'lost', 'also while the next walk runs')
     resume()
@@ -114,8 +114,8 @@ test(
     const listings = { count: 0 }
     const countListings = (node: CairnNode): void => {
       const { refs } = shellOf(node)
-      const { records } = refs
-      refs.records = () => records().finally(() => listings.count++)
+      const { recordPage } = refs
+      refs.recordPage = (...args) => recordPage(...args).finally(() => listings.count++)
     }
     // So many blocks that this node has some of them, and lacks others.
     await a.client.putDir(

@@ -47,7 +47,7 @@ async function backUp(node: CairnNode, day: number): Promise<CID> {
 }
 
 async function refsOf(node: CairnNode) {
-  const refs = await shellOf(node).refs.list()
+  const refs = await shellOf(node).refs.list(undefined, { keys: ['names', 'pins'] })
   return {
     pins: refs.filter(({ metadata }) => metadata.pin === '1'),
     groups: refs.filter(({ name }) => internalRefKind(name) === 'claim-group')
