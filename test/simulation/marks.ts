@@ -7,7 +7,8 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compile, type Program } from './machine/bundle.ts'
 import { takeCensus } from './oracle/census.ts'
-import { DATA_DIRECTORY, type Files, type Host } from './scenario/host.ts'
+import { archivedStates } from './scenario/archive.ts'
+import type { Files, Host } from './scenario/host.ts'
 import {
   formFriendsNetwork,
   formNetwork,
@@ -132,9 +133,9 @@ test('a pin from the night survives the loss of its node, and a restart of the o
       await untilConnected(sim, [relay, b, c])
     }
     const hasPin = (host: Host): boolean =>
-      Object.values(host.readFiles(`${DATA_DIRECTORY}/refs`)).some((file) =>
-        Buffer.from(file).includes('trip')
-      )
+      archivedStates(host)
+        .values()
+        .some((state) => state.includes('trip'))
     await startBoth()
     await sim.until('both have the record of the pin', () => [b, c].every(hasPin))
     for (const host of [b, c]) await host.shutDown()

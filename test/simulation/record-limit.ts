@@ -1,11 +1,12 @@
 // limit: 300 s
 // beside others
-/** The limit on a node's names and pins refuses only the request that would exceed it. */
+/** The limit on a node's current names refuses only the request that would exceed it. Pins do not count. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { compile } from './machine/bundle.ts'
 import { EXIT } from './random/exit-codes.ts'
-import { formThree, randomFiles } from './scenario/network.ts'
+import { archivedStates, unarchive } from './scenario/archive.ts'
+import { formThree, randomFiles, untilConnected } from './scenario/network.ts'
 import { simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -14,7 +15,7 @@ const program = await compile([
   { file: 'core/src/refs/table.ts', find: 'REFS_MAX = 100_000', put: `REFS_MAX = ${LIMIT}` }
 ])
 
-test('a full table refuses new names and pins, and serves the others', () =>
+test('a full table refuses new names, serves the others and pins, and a removal frees a place', () =>
   simulate(
     SEED,
     async (sim) => {
@@ -23,16 +24,49 @@ test('a full table refuses new names and pins, and serves the others', () =>
         host.writeFiles('/notes', randomFiles(sim, 'note', 1, 100))
         return host.cairn(`put /notes ${flags}`, { exit })
       }
-      await put('--name notes')
-      assert.not.match((await host.cairn('status')).stdout, 'of at most')
-      let pins = 0
-      while ((await put('--only-cid', [0, EXIT.full])).exit === 0) assert.ok(++pins < LIMIT)
+      const warned = async () =>
+        /has (\d+) of at most 10 names/.exec((await host.cairn('status')).stdout)?.[1]
+      const warnings: (string | undefined)[] = []
+      while ((await put(`--name notes${warnings.length}`, [0, EXIT.full])).exit === 0)
+        assert.ok(warnings.push(await warned()) <= LIMIT)
+      assert.equal(warnings.slice(-4), [undefined, '8', '9', '10'])
+      assert.match((await put('--name other', EXIT.full)).stderr, `its limit of ${LIMIT} names`)
 
-      assert.match((await put('--name other', EXIT.full)).stderr, `its limit of ${LIMIT} names and pins`)
-      await host.cairn('status', { prints: new RegExp(`has ${LIMIT} of at most ${LIMIT} names`) })
-      await put('--name notes')
-      await host.cairn('get notes --output /copy')
+      await put('--only-cid')
+      await put('--name notes0')
+      await host.cairn('get notes0 --output /copy')
       assert.equal(host.readFiles('/copy'), host.readFiles('/notes'))
+      await host.cairn('rm notes1 --permanent')
+      await put('--name other')
+      await put('--name notes1', EXIT.full)
+    },
+    program
+  ))
+
+test('a network whose tables were full of pins and removed names before the archive accepts both again', () =>
+  simulate(
+    SEED,
+    async (sim) => {
+      const hosts = await formThree(sim)
+      const [host] = hosts
+      const put = (flags: string) => {
+        host.writeFiles('/notes', randomFiles(sim, 'note', 1, 100))
+        return host.cairn(`put /notes ${flags}`)
+      }
+      for (let i = 0; i < LIMIT / 2; i++) {
+        await put('--only-cid')
+        await put(`--name notes${i}`)
+        await host.cairn(`rm notes${i} --permanent`)
+      }
+      for (const one of hosts) await one.shutDown()
+      for (const one of hosts) unarchive(one)
+      await Promise.all(hosts.map((one) => one.start('start')))
+      await untilConnected(sim, hosts)
+      await put('--name notes')
+      await put('--only-cid')
+      assert.not.match((await host.cairn('status')).stdout, 'of at most')
+      await sim.until('all are archived', () => hosts.every((one) => archivedStates(one).size > LIMIT))
+      assert.is((await host.api<{ pins: unknown[] }>('/v1/pins')).pins.length, LIMIT / 2 + 1)
     },
     program
   ))

@@ -26,6 +26,7 @@ import { checkOut, OLDEST_COMMIT } from '../support/earlier.ts'
 import { eventually } from '../support/eventually.ts'
 import { cairn, clientOf, healed, kill, met, type Node, stop, withNodes } from '../support/nodes.ts'
 import { s3ClientOf, WITH_S3 } from '../support/s3.ts'
+import { assertPins, changePins, refFiles, untilStored } from './rolling-pins.ts'
 
 const Bucket = 'upgrade'
 /** Written only before the upgrade. */
@@ -217,6 +218,41 @@ upgrade(
     )
 
     await assertConsistent(clientOf([first]).admin)
+  })
+)
+
+upgrade(
+  'pins are made, listed and removed on both releases, and reach an old node that was off',
+  withNodes(async (world) => {
+    const earlier = checkOut(OLDEST_COMMIT, join(world.folder, 'earlier'))
+    if ('missing' in earlier) return console.log(`SKIPPED: ${earlier.missing}`)
+    const nodes = await world.network(3, { main: earlier.main })
+    const pinned: string[] = []
+    await changePins(nodes, pinned)
+    for (const [i, node] of nodes.entries()) {
+      await (i === 1 ? kill : stop)([node])
+      nodes[i] = await world.restart(node, {})
+      await met(nodes)
+      await assertPins(nodes, pinned)
+      await changePins(nodes, pinned)
+      await assertPins(nodes, pinned)
+      if (i !== 1) continue
+      // Only upgraded nodes can give the last old one what it misses.
+      const old = nodes[2] as Node
+      await stop([old])
+      const before = await refFiles(old)
+      await changePins(nodes.slice(0, 2), pinned)
+      nodes[2] = await world.restart(old)
+      await met(nodes)
+      await untilStored(old, before + 4)
+      await assertPins(nodes, pinned)
+    }
+    await healed(nodes, WAIT_MS)
+    for (const root of pinned) await (await clientOf([nodes[0] as Node]).get(root)).bytes()
+    for (const node of nodes)
+      await eventually(`${node.name} has converted its pins`, WAIT_MS, async () => {
+        return (await refFiles(node)) < pinned.length / 2 || undefined
+      })
   })
 )
 

@@ -7,6 +7,7 @@ import { DETECTION_MS } from '../oracle/absences.ts'
 import { DATA_DIRECTORY, type Host } from '../scenario/host.ts'
 import { outlastLeases, untilConnected } from '../scenario/network.ts'
 import { MINUTE } from '../scenario/simulate.ts'
+import { harmArchive } from './archive-faults.ts'
 import { corruptBlock } from './corruption.ts'
 import { replaceKey, useNewKey } from './key-replacement.ts'
 import { restoreInTurns } from './locked-restore.ts'
@@ -241,6 +242,10 @@ export async function playFault(run: Run, index: number, fault: Fault, wasSteady
     case 'corrupt-block':
       run.isCalm = isCalm
       return isEverybodyOn(run) ? await corruptBlock(run, host) : undefined
+    case 'lose-archive':
+    case 'damage-archive':
+      run.isCalm = isCalm
+      return wasSteady && isEverybodyOn(run) ? await harmArchive(run, host, fault.type) : undefined
     case 'rebuild-index':
       return await rebuildIndex(host)
     case 'split':

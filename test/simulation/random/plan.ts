@@ -4,6 +4,7 @@
  * deletes or replaces data, and meets whatever the others have left.
  */
 import { createRandom, type Random } from '../machine/random.ts'
+import { archiveEpisode } from './archive-faults.ts'
 import { destructiveEpisodesOf } from './destructive-episodes.ts'
 import { droppedPins } from './drop-episodes.ts'
 import { type Draws, doWork, type Episode, OVERLAP_GAPS_MS } from './episode-parts.ts'
@@ -28,6 +29,8 @@ const EPISODES = 4
 const MIRROR_SHARE = 0.15
 /** The share of the plans of private networks that end with the drop of removed pins. */
 const DROP_SHARE = 0.3
+/** The share of the plans that end with the loss of an archive of pins. */
+const ARCHIVE_SHARE = 0.15
 /** The share of the kinds of work that a seed uses. */
 const WORK_SHARE = 0.6
 /** Objects below 16 KiB travel with their commit, those up to 128 KiB may, and larger ones never do. */
@@ -198,6 +201,8 @@ export function drawPlan(seed: number, episodes = EPISODES): Plan {
   if (hasMirror && network.fullPercent === undefined) steps.push(drawEpisode(mirrorEpisodesOf(network)))
   const hasDrop = episodes === EPISODES && createRandom(`${seed} drop`).fraction() < DROP_SHARE
   if (hasDrop && network.kind === 'private') steps.push(drawEpisode([[1, droppedPins]]))
+  if (episodes === EPISODES && createRandom(`${seed} archive`).fraction() < ARCHIVE_SHARE)
+    steps.push(drawEpisode([[1, archiveEpisode]]))
   return {
     seed,
     network,

@@ -210,6 +210,7 @@ export type Fault =
   | { type: 'leave'; crash?: TimedCrash | undefined }
   | { type: 'restore-in-turns' }
   | { type: 'replace-key'; of: 'owner' | 'friend' }
+  | { type: 'lose-archive' | 'damage-archive' }
   | { type: 'corrupt-block' | 'rebuild-index' | 'partition' }
   | { type: 'split' | 'boot-in-1970' | 'outstay-lease' | 'restart' | 'start-offline' }
   | { type: 'wrong-clock' | 'sleep' | 'jump'; ms: number }

@@ -7,14 +7,14 @@ import { isArchivable } from './rules/partitions.ts'
 import type { Refs } from './state.ts'
 import { fallBehind } from './voter-state.ts'
 
-/** The node may have forgotten votes. The eviction writes the refs in memory again, whose rows may be lost. */
+/** The node may have forgotten votes. The refs in memory may have lost their rows, and get new ones. */
 export function onArchiveDamaged({ table, voter }: Refs): void {
   fallBehind(voter)
   table.cold.clear()
   for (const local of table.stored.values()) local.row = undefined
 }
 
-/** The row of a stored state. Undefined unless it has valid signatures, and is that of this archivable ref. */
+/** The row of a stored state. Undefined unless it is validly signed, archivable, and has this id. */
 export function rowOfState(
   id: string,
   bytes: Uint8Array,

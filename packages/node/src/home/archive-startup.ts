@@ -35,8 +35,9 @@ export async function openArchiveAtStart(
     const isUnused = batches === 0
     if (isUnused) await rm(directory, { recursive: true, force: true })
     else {
+      const kept = ARCHIVE_FOLDER + DAMAGED
       await recordDamage(
-        `${ARCHIVE_FOLDER} is damaged (${error.message}). It is rebuilt, and kept as ${ARCHIVE_FOLDER}${DAMAGED}`
+        `${ARCHIVE_FOLDER} is damaged (${error.message}). It is rebuilt, and kept as ${kept}`
       )
       await rebuildArchive(directory, reading)
     }

@@ -1,5 +1,5 @@
 /**
- * Maintenance of the archive: its recovery after a failed read, the check of all its rows, and its compaction.
+ * Maintenance of the archive: recovery after a failed read, the check of all rows, and compaction.
  * The check runs every week, after any damage, and with a scrub. Each repair is logged, and makes the node
  * catch up before it deletes anything. Lost pins then return from the other nodes by anti-entropy.
  */

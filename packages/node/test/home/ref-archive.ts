@@ -170,7 +170,10 @@ test('nothing is deleted before the node has recorded the damage', async () => {
   await withTable(home.path, (table) => table.write([[STATE + first, Buffer.of(1)]]))
   await using opened = await openHome(home.path)
   const recordDamage = () => Promise.reject(new CairnError('FULL', 'the disk is full'))
-  assert.match(await opened.archive.check(CHECK_START, { reading, recordDamage }).catch(String), 'is full')
+  assert.match(
+    await opened.archive.check(CHECK_START, { reading, recordDamage }).then(String, String),
+    'is full'
+  )
   assert.ok(opened.archive.table()?.getSync(SUMMARY + first))
 })
 
@@ -186,7 +189,7 @@ test('a read error that passes deletes nothing, and hides no ref', async () => {
   Object.assign(table, { getSync: fail, range: async () => fail() })
   assert.equal([archive.read(first), archive.isAvailable()], [undefined, false])
   for (const call of [() => archive.scan(ALL_PINS), () => archive.recover(repairer)])
-    assert.match(await call().catch(String), 'too many')
+    assert.match(await call().then(String, String), 'too many')
   assert.not.ok(archive.isAvailable())
   Object.assign(table, { getSync, range })
   assert.equal(await archive.recover(repairer), { rows: 0, lost: 0, isRebuilt: false, ids: [first] })
@@ -194,7 +197,7 @@ test('a read error that passes deletes nothing, and hides no ref', async () => {
   await assertHas(archive, ids)
 })
 
-test('after a write that has failed but arrived, the table is reopened and counts each ref once', async () => {
+test('after a write that failed but arrived, the reopened table counts each ref once', async () => {
   await using home = await filledHome()
   await using opened = await openHome(home.path)
   const { archive } = opened
@@ -202,7 +205,7 @@ test('after a write that has failed but arrived, the table is reopened and count
   const { write } = table
   table.write = (rows) => write(rows).then(() => Promise.reject(new CairnError('DISK_FAILED', 'no sync')))
   const deletion = new Map([[first, undefined]])
-  assert.match(await archive.write(deletion).catch(String), 'no sync')
+  assert.match(await archive.write(deletion).then(String, String), 'no sync')
   assert.ok(archive.read(ids[1] as string), 'it stays readable')
   await archive.write(deletion)
   assert.is.not(archive.table(), table)
@@ -322,7 +325,7 @@ test('the space of deleted refs is freed, also after a restart', async () => {
   }
 })
 
-test('a single node repairs its pins when it reads or scrubs them, reports that, and votes again', async () => {
+test('a single node repairs its pins at a read or a scrub, reports that, and votes again', async () => {
   await using net = await openNodes(1, ALONE)
   const roots = []
   for (const text of ['one', 'two', 'three']) roots.push((await net.at(0).client.put(text)).cid)
