@@ -1,7 +1,7 @@
 /**
- * Offline fill of an archive. The product's own functions encode the records and rows. Only the signatures are
- * random bytes: a node does not verify what it reads from its own archive. A peer would refuse such a record,
- * so all nodes must get the same archive, and a run must never change a filled ref.
+ * Offline fill of an archive. The product's own functions encode the records and rows. Only the signatures
+ * are random bytes: a node does not verify what it reads from its own archive. A peer would refuse such a
+ * record, so all nodes must get the same archive, and a run must never change a filled ref.
  */
 import { type Crypto, type KnownRef, LISTING_KEYS, type RefBody, refId, rowOf } from '@cairn/core'
 import {

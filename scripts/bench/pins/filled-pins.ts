@@ -1,7 +1,7 @@
 /**
  * The pins that are filled offline. Each has a title of its own. They take turns at the leaves of the base's
- * file, and rely on the claims of its upload. So every pinned block exists and is claimed, and the block store
- * is the same at every size.
+ * file, and rely on the claims of its upload. So every pinned block exists and is claimed, and the block
+ * store is the same at every size.
  */
 import { parseCid } from '@cairn/blocks'
 import { decodePin, encodeField, fieldKey, metadataByKey, metadataEntries, withFields } from '@cairn/core'
