@@ -1,8 +1,8 @@
 // limit: 120 s
 // beside others
-/** The lifetime of the invites that `cairn invite` prints. */
+/** The lifetime of the invites that `cairn invite` prints, and the join by one. */
 import { suite } from 'uvu'
-import { formNetwork, untilConnected, untilOffline } from './scenario/network.ts'
+import { formFriendsNetwork, formNetwork, join, untilConnected, untilOffline } from './scenario/network.ts'
 import { DAY, simulate } from './scenario/simulate.ts'
 
 const invites = suite('invites')
@@ -32,6 +32,18 @@ invites('an invite admits new nodes for seven days, unless it was made to last, 
     await early.start(`join ${usual} --name early ${FLAGS}`)
     await late.start(`join ${lasting} --name late ${FLAGS}`)
     await untilConnected(sim, [first, early, late])
+  })
+)
+
+invites('a node that is killed as soon as it has joined finds the network again', () =>
+  simulate(SEED, async (sim) => {
+    const server = sim.host('server')
+    const home = sim.host('home', { router: sim.router(), line: { latencyMs: 100 } })
+    await formFriendsNetwork(sim, [[server, '--capacity 1GiB']])
+    await join(home, server, '--capacity 1GiB')
+    home.kill()
+    await home.start('start')
+    await untilConnected(sim, [server, home])
   })
 )
 

@@ -62,7 +62,7 @@ import { batchesOfOldTable } from './migrations/inventory-table.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { openSiblings } from './names/sibling-keys.ts'
 import type { BulkServer } from './net/bulk-server.ts'
-import { createDiscoveredPeers, joinNetwork, mustBeDialled, otherSeeds } from './net/joining.ts'
+import { createDiscoveredPeers, joinNetwork, mustBeDialled, otherSeeds, reachedContacts } from './net/joining.ts'
 import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutFactorOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'
@@ -276,6 +276,8 @@ async function start(
   const core = coreOf({ options, settings, network, home, transport, disk, crypto, refs: refOptions, founds })
   await home.saveSettings({ ...settings, listen: stableListen(settings.listen, transport.ports()) })
   if (known === undefined && !joins) await Promise.all([compression.initialize(), minCopies.initialize()])
+  // Gossip saves the members later. A node that was killed before that would start alone for good.
+  if (created === undefined) await home.saveMembers(reachedContacts(addresses, transport))
   if (known === undefined) await home.saveNetwork(network)
   await recordFirstContact({ home, network })
   await wallClock.save()

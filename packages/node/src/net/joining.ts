@@ -259,3 +259,16 @@ function noMemberDialled(failure: CairnError | undefined): CairnError {
     }
   )
 }
+
+/** The nodes that a first contact has reached, with the addresses that may be theirs. */
+export function reachedContacts(
+  contacts: readonly string[],
+  transport: Pick<Transport, 'connectedPeers'>
+): { id: PeerId; addresses: string[] }[] {
+  return transport.connectedPeers().flatMap((id) => {
+    const own = contacts.filter((address) => address.endsWith(`/p2p/${id}`))
+    const unnamed = contacts.filter((address) => !address.includes('/p2p/'))
+    const addresses = own.length > 0 ? own : unnamed.map((address) => `${address}/p2p/${id}`)
+    return addresses.length === 0 ? [] : { id, addresses }
+  })
+}
