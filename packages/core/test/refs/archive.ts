@@ -166,7 +166,9 @@ archives('a partition is stored by the same nodes as each of its refs', () => {
   node.pass(6_000)
   const holders = holdersOf(8)
   for (const { id } of all) {
-    const { entry, ballot } = storedRef(node.refs.table, id) ?? assert.unreachable()
+    const local = storedRef(node.refs.table, id)
+    assert.ok(local)
+    const { entry, ballot } = local
     const partition = { slot: refSlot(id), refClass: classOf(entry, ballot) }
     for (const other of holders.standing.keys())
       assert.is(

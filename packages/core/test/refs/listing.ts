@@ -79,6 +79,7 @@ function list(members: readonly Member[], currentOnly = true, selection?: RefSel
       actions.push(...listingsTick(state, table, context))
       continue
     }
+    assert.ok(action.type === 'send')
     const { to, message } = action
     const other = members.find((one) => one.table.self === to)
     if (other === undefined || other.ignores === message.type) continue
