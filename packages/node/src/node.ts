@@ -62,7 +62,13 @@ import { batchesOfOldTable } from './migrations/inventory-table.ts'
 import { awaitHandover } from './names/join-handover.ts'
 import { openSiblings } from './names/sibling-keys.ts'
 import type { BulkServer } from './net/bulk-server.ts'
-import { createDiscoveredPeers, joinNetwork, mustBeDialled, otherSeeds, reachedContacts } from './net/joining.ts'
+import {
+  createDiscoveredPeers,
+  joinNetwork,
+  mustBeDialled,
+  otherSeeds,
+  reachedContacts
+} from './net/joining.ts'
 import { syncLedgers } from './net/ledger-sync.ts'
 import { timeoutFactorOf } from './net/timeouts.ts'
 import { openTransport } from './net/transport.ts'

@@ -136,8 +136,9 @@ export async function change<Unchanged extends Pin | undefined>(
 }
 
 /**
- * In a private network, makes the new claims of a pin as an upload. Undefined if the pin claims under the id
- * of its ref, which it must if that has claims already: its own, or those on a fork.
+ * Makes the new claims of a pin as an upload, so that they can be pooled and the pin dropped. Undefined if
+ * the pin claims under the id of its ref. It must if that has claims already, its own or those on a fork, and
+ * if it is a sibling's, because an upload has this node's key.
  */
 async function freshUpload(
   shell: PinUpdatesDeps,
@@ -145,7 +146,8 @@ async function freshUpload(
   next: Next
 ): Promise<string | undefined> {
   const { pin, claims } = next
-  if (!shell.claimer.shared || !isClaimingAnew(claims) || hasOwnClaims(now)) return undefined
+  const isOfSibling = !shell.claimer.shared && shell.claimer.id !== shell.id
+  if (isOfSibling || !isClaimingAnew(claims) || hasOwnClaims(now)) return undefined
   if (entryOf(shell, name)?.forks.length) return undefined
   const isDamaged =
     facetsOf(claims).isDamaged || (now?.root !== undefined && facetsOf(now.metadata).isDamaged)
