@@ -271,10 +271,10 @@ for (const retainsFiles of [true, false]) {
   test(`the mark of a name that changes after the listing ${outcome}`, async () => {
     const pauseAfterListing = {
       file: 'node/src/fsck/mark.ts',
-      find: '  const absent = absentNodes(shell, listing)',
+      find: '    unfolded.push(...page.unfolded)',
       put: `shell.log('warn', 'the mark has listed the names')
         await new Promise((resolve) => setTimeout(resolve, ${MINUTE}))
-        const absent = absentNodes(shell, listing)`
+        unfolded.push(...page.unfolded)`
     }
     const scenario = async (sim: Simulation): Promise<void> => {
       sim.mayLackClaims = true

@@ -123,7 +123,8 @@ const refMessages = {
     owner: fc.option(peerId, { nil: undefined }),
     after: refAfter,
     known: some(fc.record({ id: hex(32), digest: hex(8) })),
-    keys: some(fc.constantFrom('pins', 'title:ü'))
+    keys: some(fc.constantFrom('pins', 'title:ü')),
+    through: refAfter
   }),
   'ref-list-removals': fc.record({ token: varint, ids: some(hex(32)) }),
   'ref-listed': fc.record({ token: varint, records: some(known), next: refAfter }),
