@@ -39,6 +39,12 @@ test('a full table refuses new names, serves the others and pins, and a removal 
       await host.cairn('rm notes1 --permanent')
       await put('--name other')
       await put('--name notes1', EXIT.full)
+
+      await host.cairn('rm notes2')
+      await put('--name notes1')
+      await host.cairn('rm notes3', { prints: /no longer kept/ })
+      assert.is(await warned(), '9', 'trash entries do not count')
+      assert.is((await host.api<{ entries: unknown[] }>('/v1/trash')).entries.length, 2)
     },
     program
   ))

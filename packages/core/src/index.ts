@@ -525,6 +525,7 @@ export {
   type InternalRefKind,
   internalRefKind,
   KEYS_BUCKET,
+  TRASH_ENTRIES_MAX,
   TRASH_NAME_PREFIX
 } from './refs/rules/system-names.ts'
 export type { UpdateOutcome } from './refs/rules/update.ts'

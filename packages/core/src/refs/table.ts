@@ -38,6 +38,7 @@ import type { GoneSet } from './rules/gone-set.ts'
 import { recordType } from './rules/meaning.ts'
 import { isArchivable, type RefPartition } from './rules/partitions.ts'
 import { claimedRefId, ELECTORATE_MAX, ELECTORATE_MIN, type RefRecord, refSlot } from './rules/record.ts'
+import { internalRefKind, TRASH_ENTRIES_MAX } from './rules/system-names.ts'
 import { votersOf } from './rules/update.ts'
 import { isVoid } from './rules/void-pins.ts'
 
@@ -209,6 +210,22 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
 
 const nameCount = ({ stored, archivable }: RefTable): number => stored.size - archivable.size
 
+const isTrash = (record: RefRecord | undefined): boolean => internalRefKind(record?.name ?? '') === 'trash'
+
+/** Looks at every name, so call it only near the limit. */
+function trashCount({ stored, archivable }: RefTable): number {
+  let count = 0
+  for (const [id, { entry }] of stored) if (isTrash(entry.best?.record) && !archivable.has(id)) count++
+  return count
+}
+
+/** Trash entries have their own limit, so a full table allows a removal, and the removal frees a place. */
+function isFullFor(table: RefTable, record: RefRecord): boolean {
+  if (nameCount(table) < REFS_MAX) return false
+  const trash = trashCount(table)
+  return isTrash(record) ? trash >= TRASH_ENTRIES_MAX : nameCount(table) - trash >= REFS_MAX
+}
+
 /** False if the archive may have a state of the ref that cannot be read. A new one would overwrite it. */
 function canTellState(table: RefTable, id: string): boolean {
   storedRef(table, id) // this read may fail
@@ -228,7 +245,7 @@ export function refusalOf(table: RefTable, record: RefRecord): CairnError | unde
     return new CairnError('NOT_FOUND', 'nothing was changed: the pin has been removed')
   const isArchived = archive !== undefined && (root === undefined || recordType(record) === 'pin')
   if (id === directoryId || (stored.has(id) && (isArchived || !archivable.has(id)))) return undefined
-  if (!isArchived && nameCount(table) >= REFS_MAX) {
+  if (!isArchived && isFullFor(table, record)) {
     return new CairnError(
       'FULL',
       `nothing was created: this node has reached its limit of ${REFS_MAX} names`,
@@ -252,8 +269,11 @@ export function refusalOf(table: RefTable, record: RefRecord): CairnError | unde
 
 /** A warning from 80 % of the limit on. */
 export function tableWarning(table: RefTable): string | undefined {
-  if (100 * nameCount(table) < WARNING_PERCENT * REFS_MAX) return undefined
-  return `this node has ${nameCount(table)} of at most ${REFS_MAX} names: ${NAMES_HINT}`
+  const threshold = (WARNING_PERCENT * REFS_MAX) / 100
+  if (nameCount(table) < threshold) return undefined
+  const names = nameCount(table) - trashCount(table)
+  if (names < threshold) return undefined
+  return `this node has ${names} of at most ${REFS_MAX} names: ${NAMES_HINT}`
 }
 
 /** Whether this node can take a ref that a peer sends. A peer's proposer has applied the tighter limits. */

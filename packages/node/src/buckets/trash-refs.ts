@@ -12,13 +12,18 @@ import {
   type TrashUpdate,
   trashEntryOf
 } from '@cairn/blocks'
-import { CairnError, compareAndSwap, createLru, LISTING_KEYS, TRASH_NAME_PREFIX } from '@cairn/core'
+import {
+  CairnError,
+  compareAndSwap,
+  createLru,
+  LISTING_KEYS,
+  TRASH_ENTRIES_MAX,
+  TRASH_NAME_PREFIX
+} from '@cairn/core'
 import type { RefRecordView } from '../api/refs.ts'
 import { type BucketRefs, type BucketRefsDeps, blocksOf } from './bucket-refs.ts'
 import { checkedNode } from './client-commit.ts'
 
-/** Entries at one time: a tenth of the names that a network can have. */
-const ENTRIES_MAX = 10_000
 /** Entries whose ref is remembered, so that not every batch of an edit lists all names. */
 const CACHED_MAX = 100
 
@@ -77,12 +82,12 @@ export function createTrashRefs(
   const list = () => refs.list(claimer.id, { keys: [LISTING_KEYS.names] })
   const freeSlot = async (id: string, existing: readonly RefRecordView[]): Promise<Slot> => {
     const used = new Set(existing.map(({ name }) => name))
-    for (let number = 0; number < ENTRIES_MAX; number++) {
+    for (let number = 0; number < TRASH_ENTRIES_MAX; number++) {
       const name = TRASH_NAME_PREFIX + number
       const slot = used.has(name) ? undefined : await read(name)
       if (slot !== undefined && (slot.ref?.root === undefined || slot.entry?.id === id)) return slot
     }
-    throw new CairnError('TOO_LARGE', `the trash has reached its limit of ${ENTRIES_MAX} entries`, {
+    throw new CairnError('TOO_LARGE', `the trash has reached its limit of ${TRASH_ENTRIES_MAX} entries`, {
       hint: 'empty it: cairn trash purge --all'
     })
   }
