@@ -446,6 +446,11 @@ export interface UsageReport {
   /** The size of every version of every name, as if none shared a block. */
   logicalBytes: number
   /**
+   * Set beyond about 20,000 pins: an estimate of those that were not walked. Only `stored` includes their
+   * blocks, and `own` may include blocks that they share.
+   */
+  skippedPins?: number
+  /**
    * The blocks on the nodes that answered, with every copy counted: their size on disk, and what compression
    * saves. In an open network, only the answering node counts.
    */

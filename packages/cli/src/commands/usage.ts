@@ -18,7 +18,9 @@ export function addUsage(root: Command, program: Program): void {
         'references. OWN is the part that nothing else references, which removing it would free. The ' +
         'last lines show what deduplication and compression save. The figures of a busy bucket are ' +
         'approximate until its recent writes are merged. In a network of friends, it also shows the space ' +
-        'that each person offers and uses, with all copies. Beyond 10,000 rows, the smallest pins share one.'
+        'that each person offers and uses, with all copies. Beyond 10,000 rows, the smallest pins share ' +
+        'one. It reads all names and backup states, but only about 20,000 other pins, and says how many it ' +
+        'skipped.'
     )
     .action(act(program, usage))
 }
@@ -29,10 +31,10 @@ async function usage({ out, signal, ...session }: Session): Promise<void> {
   const names = [...report.names].sort((a, b) => order(a, b))
   if (out.json) {
     for (const one of names) out.result(one, () => '')
-    const { blocks, bytes, logicalBytes, stored, garbage, people } = report
+    const { blocks, bytes, logicalBytes, skippedPins, stored, garbage, people } = report
     out.result(
       {
-        total: { names: names.length, blocks, bytes, logicalBytes },
+        total: { names: names.length, blocks, bytes, logicalBytes, skippedPins },
         stored,
         owners: byOwner(names),
         garbage,
@@ -83,7 +85,7 @@ function text(names: readonly NameUsage[], report: UsageReport): string {
   const waiting = garbage.blocks
     ? [`awaiting collection on this node: ${size(garbage.bytes)}; to free it: cairn gc --now`]
     : []
-  const summary = [...owners, ...trashLine(names), ...waiting, total, ...savings(report)]
+  const summary = [...owners, ...trashLine(names), ...waiting, total, ...savings(report), ...skipped(report)]
   return [table(columns, rows), ...summary, ...peopleLines(report.people)].join('\n')
 }
 
@@ -101,6 +103,14 @@ function savings({ bytes, logicalBytes, stored, people }: UsageReport): string[]
     logical,
     `stored: ${size(stored.bytes)} in all copies on ${plural(stored.nodes, 'node')}, garbage included; ` +
       `compression saves ${size(stored.savedBytes)}`
+  ]
+}
+
+function skipped({ skippedPins }: UsageReport): string[] {
+  if (skippedPins === undefined) return []
+  return [
+    `not read: about ${plural(skippedPins, 'more pin')}. The rows, the total and the logical size ` +
+      'lack them, and OWN may include blocks that they share.'
   ]
 }
 

@@ -2,10 +2,11 @@
  * Storage usage per name and pin, found by walking what each retains. A block that several retain counts
  * towards each, and is exclusive to none. Leaves are not read: their parents have their sizes.
  *
- * The records are listed page by page, and only those that may get a row of their own are kept.
+ * The records are listed page by page, and only those that may get a row of their own are kept. All names
+ * and backup states are walked, but only a bounded number of other pins. The rest of those is only counted.
  */
 import { keyOf, trashEntryOf } from '@cairn/blocks'
-import { LISTING_KEYS } from '@cairn/core'
+import { LISTING_KEYS, listingKeysOf, type RefRecord } from '@cairn/core'
 import type { ScratchSet } from '@cairn/store'
 import type { CID } from 'multiformats/cid'
 import type { NameUsage, UsageReport, WorkOptions } from '../api/node.ts'
@@ -29,6 +30,13 @@ const [NAME_DIGITS, SIZE_DIGITS] = [8, 14]
 
 /** The most rows of single names and pins. */
 const ROWS_MAX = 10_000
+/** The listing of other pins ends with the page that reaches this number. */
+const PINS_MAX = 20_000
+
+interface UsageOptions extends WorkOptions {
+  rows?: number | undefined
+  pinsMax?: number
+}
 
 interface Count {
   readonly shell: UsageDeps
@@ -42,11 +50,12 @@ interface Count {
 
 export async function usageOf(
   shell: UsageDeps,
-  { onProgress, signal, rows = ROWS_MAX }: WorkOptions & { rows?: number | undefined } = {}
+  { onProgress, signal, rows = ROWS_MAX, pinsMax = PINS_MAX }: UsageOptions = {}
 ): Promise<Omit<UsageReport, 'stored'>> {
   const names: NameUsage[] = []
   const logical = createLogicalSize(shell, signal)
   const progress = { names: 0, of: 0 }
+  let skippedPins = 0
   const countAll = async (set: ScratchSet) => {
     const count: Count = { shell, set, signal, names, sums: new Map() }
     const add = async (ref: RefRecordView, row: number): Promise<void> => {
@@ -55,8 +64,9 @@ export async function usageOf(
       progress.names++
     }
     let largest: RankedRef[] = []
-    for await (const { refs, coverage } of listRefs(shell, signal)) {
-      progress.of = Math.round((progress.names + largest.length + refs.length) / coverage)
+    for await (const { refs, remaining } of listRefs(shell, pinsMax, signal)) {
+      progress.of += refs.length
+      skippedPins = remaining
       await logical.add(refs)
       largest = [...largest, ...refs.map(ranked)].sort((a, b) => b.bytes - a.bytes)
       for (const { ref } of largest.splice(Math.min(rows, ROWS_MAX))) await add(ref, summedRow(count, ref))
@@ -68,21 +78,31 @@ export async function usageOf(
   const logicalBytes = Math.max(total.bytes, await logical.total())
   await shell.summariesDelivered()
   const { single = [], summed = [] } = Object.groupBy(names, (row) => (row.summed ? 'summed' : 'single'))
-  return { names: [...single, ...summed], ...total, logicalBytes, garbage: shell.store.endedTotal() }
+  return {
+    names: [...single, ...summed],
+    ...total,
+    logicalBytes,
+    ...(skippedPins > 0 && { skippedPins }),
+    garbage: shell.store.endedTotal()
+  }
 }
 
-/** The names, and then the pins. `coverage` estimates the fraction of them that has been listed. */
-async function* listRefs(shell: UsageDeps, signal: AbortSignal | undefined) {
-  for (const key of [LISTING_KEYS.names, LISTING_KEYS.pins]) {
+const isState = (record: RefRecord): boolean => listingKeysOf(record).includes(LISTING_KEYS.groupedPins)
+
+/** The names, the backup states, and then other pins. `remaining` estimates the rest of the current kind. */
+async function* listRefs(shell: UsageDeps, pinsMax: number, signal: AbortSignal | undefined) {
+  for (const key of [LISTING_KEYS.names, LISTING_KEYS.groupedPins, LISTING_KEYS.pins]) {
+    const isOtherPins = key === LISTING_KEYS.pins
+    let listed = 0
     for await (const { names, next } of listOwnRecords(shell, { keys: [key], signal })) {
       const refs = names.flatMap(({ kind, record }) =>
-        kind === 'claim-group' ? [] : recordView(shell, record)
+        kind === 'claim-group' || (isOtherPins && isState(record)) ? [] : recordView(shell, record)
       )
-      // Ids are hashes, so the cursor advances evenly.
-      yield {
-        refs: sorted(refs),
-        coverage: next === undefined ? 1 : (Number.parseInt(next.slice(0, 8), 16) + 1) / 2 ** 32
-      }
+      listed += refs.length
+      // Ids are hashes, so the cursor advances evenly. After 20,000 the standard error is below 1 %.
+      const coverage = next === undefined ? 1 : (Number.parseInt(next.slice(0, 8), 16) + 1) / 2 ** 32
+      yield { refs: sorted(refs), remaining: Math.ceil(listed / coverage) - listed }
+      if (isOtherPins && listed >= pinsMax) return
     }
   }
 }

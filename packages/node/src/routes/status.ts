@@ -170,6 +170,7 @@ const report = shapeOf<UsageReport>()(
     blocks: number,
     bytes: number,
     logicalBytes: number,
+    skippedPins: number.optional().describe('an estimate of the pins that only `stored` includes'),
     stored: z.object({ nodes: number, bytes: number, savedBytes: number }),
     garbage: z.object({ blocks: number, bytes: number }),
     people

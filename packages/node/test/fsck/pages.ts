@@ -9,6 +9,7 @@ import { runMark } from '../../src/fsck/mark.ts'
 import { findLosses } from '../../src/fsck/name-walk.ts'
 import { runSweep } from '../../src/fsck/sweep.ts'
 import { listRecords } from '../../src/names/record-listing.ts'
+import { usageOf } from '../../src/names/usage.ts'
 import { assertConsistent } from '../support/fsck.ts'
 import { eventually, openNodes, shellOf } from '../support/nodes.ts'
 import { scoped } from '../support/scope.ts'
@@ -70,6 +71,13 @@ test(
     const rows = usage.names.map(({ bytes, summed }) => summed ?? bytes).sort((a, b) => a - b)
     assert.equal(rows, [PINS - 2, ...largest])
     for (const total of ['blocks', 'bytes', 'logicalBytes'] as const) assert.is(usage[total], whole[total])
+    assert.is(usage.skippedPins, undefined)
+
+    const pagesBefore = seen.pages
+    const part = await usageOf(shell, { pinsMax: 2 * PAGE })
+    assert.is(seen.pages - pagesBefore, 4, 'one page of names, one of backup states, and two of pins')
+    assert.is(part.names.length, 2 * PAGE)
+    assert.ok((part.skippedPins ?? 0) > 0)
 
     await eventually(async () => {
       await Promise.all(net.nodes.map((one) => shellOf(one).store.delete(pins.map(keyOf))))
