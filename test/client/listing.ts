@@ -2,6 +2,7 @@
 // beside others
 import { cidOf } from '@cairn/blocks'
 import { type Client, createClient } from '@cairn/client'
+import { toUtf8 } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Lone } from '../../packages/gateway/test/support/lone.ts'
@@ -57,6 +58,47 @@ listing(
     const { client, requested } = await manyPins(world, true)
     assert.is(await countPins(client), PINS)
     assert.equal(requested, ['/v1/pins', '/v1/pins', '/v1/pins'])
+  })
+)
+
+/** A node with so many pages of pins, which it counts. Only a listing by CID has its real pins. */
+async function pagedPins(world: World, pages: number) {
+  const { node, url } = await world.node()
+  const client = createClient({ url, token: node.token })
+  const { pinPage } = node
+  const seen = { pages: 0 }
+  const attributes = {
+    owner: node.id,
+    upload: '',
+    replicas: 1,
+    blocks: 1,
+    bytes: 4,
+    createdMs: 0,
+    lifetimeMs: 0
+  }
+  node.pinPage = async (query) => {
+    if (query.cid !== undefined) return await pinPage(query)
+    const page = ++seen.pages
+    const pins = Array.from({ length: PINS }, (_, i) => ({
+      ...attributes,
+      root: cidOf(toUtf8(`${page} ${i}`))
+    }))
+    return { pins, next: page === pages ? undefined : `${page}`.padStart(64, '0') }
+  }
+  return { client, seen }
+}
+
+listing(
+  'stat reads only the pins of its root, and at most ten pages for a file of an unknown root',
+  withWorld(async (world) => {
+    const { client, seen } = await pagedPins(world, 100)
+    const { cid } = await client.putDir([{ path: 'a.txt', content: 'a'.repeat(1_000) }])
+    seen.pages = 0
+    const file = await client.stat(`${cid}/a.txt`)
+    assert.ok(file.digests.md5)
+    assert.is(seen.pages, 0)
+    await client.stat(file.cid)
+    assert.is(seen.pages, 10)
   })
 )
 

@@ -57,6 +57,9 @@ pins('a listing has each pin once, in pages or whole, also if its node fails', (
     const whole = (await response.json()) as { pins: unknown[]; next?: string }
     assert.equal([whole.pins.length, whole.next], [all.length, undefined])
     assert.is((await owner.refs.list({ pins: true })).length, all.length)
+    const pagesBefore = link.pages
+    await owner.refs.list({ all: true, pins: true }).next()
+    assert.is(link.pages - pagesBefore, 1, 'the records of pins are a stream too')
 
     let failures = 0
     link.beforePage = ({ origin, searchParams }) => {

@@ -32,6 +32,12 @@ whatif('under-replicated data is reported with its size, fewest copies first', (
   assert.is(belowText({ ...SAFETY, byCopies: [0, 0, 0, 9] }), '')
 })
 
+whatif('the affected roots beyond those of the result are counted', () => {
+  const affected = Array.from({ length: 1_000 }, () => AFFECTED)
+  const text = whatIfText({ network: SAFETY, affected, omitted: 50_000, roots: 60_000 })
+  assert.match(text, /and 50,9\d\d more: --json lists the worst 1,000$/)
+})
+
 whatif('each affected pin and ref is listed with the blocks that it would lose', () => {
   const reported: WhatIf = { network: SAFETY, affected: [AFFECTED], roots: 4 }
   const text = whatIfText(reported)

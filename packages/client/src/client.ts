@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 import { post, trustingFetch } from '#post'
 import { createAdmin } from './admin.ts'
 import type { Admin, Client, ClientOptions, Content } from './api.ts'
-import type { Records } from './download/digest-lookup.ts'
+import type { PinSelection, Records } from './download/digest-lookup.ts'
 import { createFetchBlock, type FetchBlock } from './download/fetch-blocks.ts'
 import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from './download/get.ts'
 import { storedSpelling } from './download/unicode-paths.ts'
@@ -160,16 +160,16 @@ export function clientOver(
     reader
   }
 
-  async function* retainedFor(target: CID | string | undefined, signal: AbortSignal | undefined) {
+  async function* retainedFor(target: CID | string | undefined, options: Signalled & PinSelection) {
     const { owner } = splitOwner(`${target ?? ''}`)
     const { retainedRoots } = await import('./lazy-calls.ts')
-    yield* retainedRoots({ pins, refs }, { signal })
-    if (owner !== undefined) yield* retainedRoots({ pins, refs }, { owner, signal })
+    yield* retainedRoots({ pins, refs }, options)
+    if (owner !== undefined) yield* retainedRoots({ pins, refs }, { ...options, owner })
   }
   const recordsOf = (signal: AbortSignal | undefined, root?: CID, target?: CID | string): Records => ({
     reader,
     signal,
-    pins: () => reader.records(() => retainedFor(target, signal), root, { signal })
+    pins: (selection) => reader.records(() => retainedFor(target, { ...selection, signal }), root, { signal })
   })
 
   const contents: Contents = { nodes, fetchBlock: reader.fetchBlock, locate, recordsOf }

@@ -36,7 +36,7 @@ export type RecoveryEvent =
   /** Nothing has been changed yet. */
   | { type: 'planned'; names: readonly LastKnown[]; peers: readonly PeerInfo[] }
   | { type: 'recovering'; row: RecoveryRow }
-  | { type: 'searching'; position: number; count: number }
+  | { type: 'searching'; position: number }
 
 export interface NetworkRecovery extends SalvageOptions {
   /** A client without keys, which never needs a quorum to rule out an encrypted form of a name. */
@@ -183,12 +183,10 @@ async function recoverAll(job: Recovery, first: readonly LastKnown[]): Promise<v
 /** A name can lose blocks and still have its quorum, so all are checked. */
 async function salvageAll(job: Recovery, options: SalvageOptions): Promise<void> {
   const { client, owners, rows, signal } = job
-  const refs = (await client.refs.list({ all: true, pins: true, signal })).filter(({ owner }) =>
-    owners.includes(owner)
-  )
-  for (const [i, ref] of refs.entries()) {
-    if (rows.get(idOf(ref))?.error !== undefined) continue
-    job.onEvent({ type: 'searching', position: i + 1, count: refs.length })
+  let position = 0
+  for await (const ref of client.refs.list({ all: true, pins: true, signal })) {
+    if (!owners.includes(ref.owner) || rows.get(idOf(ref))?.error !== undefined) continue
+    job.onEvent({ type: 'searching', position: ++position })
     await attempt(
       job,
       () => rowOf(job, ref),
@@ -202,10 +200,9 @@ async function salvageAll(job: Recovery, options: SalvageOptions): Promise<void>
 
 /** A pin's ref is named by its CID, but users know its label. */
 async function labelPins({ client, signal }: Recovery, rows: readonly RecoveryRow[]): Promise<void> {
-  const labels = new Map<string, string | undefined>()
-  const cidOf = ({ name }: RecoveryRow): string => name.replace(/~.*/, '')
-  const wanted = new Set(rows.map(cidOf))
-  for await (const { root, name } of client.pins.list({ signal }))
-    if (wanted.has(`${root.toV1()}`)) labels.set(`${root.toV1()}`, name)
-  for (const row of rows) row.label = labels.get(cidOf(row))
+  for (const row of rows) {
+    const cid = row.root?.toV1().toString()
+    if (cid === row.name.replace(/~.*/, ''))
+      row.label = (await client.pins.list({ cid, signal })).at(-1)?.name
+  }
 }

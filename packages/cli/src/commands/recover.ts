@@ -78,7 +78,7 @@ function show(out: Session['out'], event: RecoveryEvent): void {
   if (event.type === 'planned') warnOfRisk(out, event.names, event.peers)
   else if (event.type === 'recovering') out.live.show(() => `recovering ${labelOf(event.row)}`)
   else if (event.type === 'searching')
-    out.live.show(() => `searching for lost blocks: name ${event.position} of ${event.count}`)
+    out.live.show(() => `searching for lost blocks: name or pin ${event.position}`)
   else {
     out.warn(
       `${safe(event.name)} has no quorum and belongs to ${event.owner}. ` +

@@ -39,7 +39,7 @@ async function stat(session: Session, what: string): Promise<void> {
     ]
     return rows.map(([key, text]) => `${key.padEnd(8)}${text}`).join('\n')
   })
-  if (type === 'file' && Object.keys(digests).length === 0) out.info('No digests are stored for this file.')
+  if (type === 'file' && Object.keys(digests).length === 0) out.info('No digests were found for this file.')
 }
 
 function sizeText(type: string, bytes: number | undefined): string {

@@ -176,17 +176,17 @@ function exitOf({ network, affected }: Pick<WhatIf, 'network' | 'affected'>): nu
   return verdicts.every((verdict) => verdict === 'healthy') ? EXIT.ok : EXIT.underReplicated
 }
 
-function plain({ network, affected, roots }: WhatIf): object {
+function plain({ network, affected, omitted, roots }: WhatIf): object {
   const shown = affected.map(
     ({ names, root, verdict, wanted, blocks, bytes, byCopies, bytesByCopies, lost }) => {
       const counts = { wanted, blocks, bytes, byCopies, bytesByCopies }
       return { names, root, verdict, ...counts, lost }
     }
   )
-  return { network, affected: shown, roots }
+  return { network, affected: shown, omitted, roots }
 }
 
-export function whatIfText({ network, affected, roots }: WhatIf): string {
+export function whatIfText({ network, affected, omitted = 0, roots }: WhatIf): string {
   const below = belowText(network)
   const lines = [
     safe(network.reason),
@@ -201,8 +201,10 @@ export function whatIfText({ network, affected, roots }: WhatIf): string {
   if (affected.length === 0)
     lines.push(`  none of ${plural(roots, 'pin or name', 'pins and names')} would have too few copies`)
   for (const one of affected.slice(0, SHOWN_MAX)) lines.push(...affectedText(one))
-  if (affected.length > SHOWN_MAX)
-    lines.push(`  and ${count(affected.length - SHOWN_MAX)} more: --json lists them all`)
+  if (affected.length > SHOWN_MAX) {
+    const listed = omitted === 0 ? 'them all' : `the worst ${count(affected.length)}`
+    lines.push(`  and ${count(affected.length + omitted - SHOWN_MAX)} more: --json lists ${listed}`)
+  }
   return lines.join('\n')
 }
 

@@ -51,7 +51,7 @@ checks('without stored digests, sums uses those in CIDs and computes others on r
     const got = await cairn('get', cid, '-o', join(folder, 'got'), '--check')
     assert.is(got.exit, 0)
     assert.match(got.stderr, /5 files of 5 had no stored digests/)
-    assert.match((await cairn('stat', `${cid}/sub/big`)).stderr, /No digests are stored/)
+    assert.match((await cairn('stat', `${cid}/sub/big`)).stderr, /No digests were found/)
   })
 })
 

@@ -4,6 +4,7 @@
  * are in no record, and are computed.
  */
 import {
+  accessTo,
   CODECS,
   type Digested,
   type Digests,
@@ -26,10 +27,19 @@ import { READ_AHEAD_BLOCKS } from './get.ts'
 
 /** Files looked up in one pass over the records, at about 300 bytes each. */
 const LOOKUPS_MAX = 20_000
+/** Pins of other roots that are searched for a file's digests. No index leads from a file to its pins. */
+const OTHER_PINS_MAX = 10_000
+
+/** Names are always included, because their number has a limit. */
+export interface PinSelection {
+  /** Only the pins of this root. */
+  readonly cid?: CID
+  readonly pinsMax?: number
+}
 
 export interface Records {
   readonly reader: { fetchBlock: FetchBlock; head: Opener<FetchOptions>['head'] }
-  pins(): AsyncIterable<Pin | BareRoot>
+  pins(selection?: PinSelection): AsyncIterable<Pin | BareRoot>
   readonly signal: AbortSignal | undefined
 }
 
@@ -129,7 +139,7 @@ function isNamedBy({ code, multihash }: CID, { name, hex }: NamedDigest): boolea
   return code === CODECS.raw && multihash.code === hash && toHex(multihash.digest) === hex
 }
 
-/** The known digests of these files, by CID. The pin of `root` is searched first. */
+/** The known digests of these files, by CID. The pins and names of `root` are searched first. */
 export async function digestsByCid(
   records: Records,
   cids: readonly CID[],
@@ -142,12 +152,15 @@ export async function digestsByCid(
   const missing = new Set(cids.map(String).filter((key) => !found.has(key)))
   let failure: { error: unknown } | undefined
   async function* inOrder(): AsyncGenerator<BareRoot> {
-    for await (const pin of records.pins()) if (pin.root.equals(root)) yield pin
-    if (missing.size === 0) return
-    for await (const pin of records.pins()) if (!pin.root.equals(root)) yield pin
+    // No node may learn a CID from inside an encrypted tree.
+    const ofRoot = accessTo(root) === undefined ? records.pins({ cid: root }) : []
+    for await (const pin of ofRoot) if (pin.root.equals(root)) yield pin
+    for await (const pin of records.pins({ pinsMax: OTHER_PINS_MAX })) {
+      const isOtherFile = pin.root.code === CODECS.raw && !missing.has(`${pin.root}`)
+      if (!isOtherFile && !pin.root.equals(root)) yield pin
+    }
   }
-  for await (const pin of inOrder()) {
-    if (missing.size === 0) break
+  for await (const pin of missing.size === 0 ? [] : inOrder()) {
     try {
       for await (const { cid, digests } of recordedFiles(records, pin)) {
         const key = cid.toString()
@@ -159,6 +172,7 @@ export async function digestsByCid(
       records.signal?.throwIfAborted()
       failure ??= { error }
     }
+    if (missing.size === 0) break
   }
   // An unreadable record must not be reported as "no digests".
   if (missing.size > 0 && failure !== undefined) throw failure.error

@@ -5,10 +5,10 @@
 import { hideName, openLabel, openName } from '@cairn/blocks'
 import { CairnError, fromRefName, refNameArgument, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { listOfAll } from '../nodes/list.ts'
+import { listOf } from '../nodes/list.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { removedIfExpired } from './read-before-update.ts'
-import type { RefOptions, RefSetOptions, Refs, UploadRefs } from './ref-types.ts'
+import type { Ref, RefListOptions, RefOptions, RefSetOptions, Refs, UploadRefs } from './ref-types.ts'
 import { readsFrom } from './refs.ts'
 import { checkNewName, type FindName, type NameLookups, nameFinder } from './target.ts'
 
@@ -114,6 +114,10 @@ export function withHiddenNames(
     if (isHidden && hidden === undefined) throw tooLong(name)
     return isHidden && hidden !== undefined ? hidden.name : name
   }
+  const listSpellings = async (name: string, options: RefListOptions): Promise<Ref[]> => {
+    const spellings = [name, await hideName(first, toRefName(name))].filter((one) => one !== undefined)
+    return (await Promise.all(spellings.map((one) => refs.list({ ...options, name: one })))).flat()
+  }
   return {
     ...refs,
     ...readsFrom({ get, findLonger }),
@@ -129,12 +133,9 @@ export function withHiddenNames(
       return await decryptName(await refs.rm(stored, options).catch(rethrowAs(name, stored)))
     },
     list: ({ name, ...options } = {}) =>
-      listOfAll(async () => {
-        const names = name === undefined ? [undefined] : [name, await hideName(first, toRefName(name))]
-        const lists = names.map((one) =>
-          refs.list({ ...options, ...(one === undefined ? {} : { name: one }) })
-        )
-        return await Promise.all((await Promise.all(lists)).flat().map(decryptName))
+      listOf(async function* () {
+        const listed = name === undefined ? refs.list(options) : await listSpellings(name, options)
+        for await (const ref of listed) yield await decryptName(ref)
       })
   }
 }

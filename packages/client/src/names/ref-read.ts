@@ -242,17 +242,43 @@ async function stateOf(json: Json, ref: NetworkName): Promise<RefState> {
   }
 }
 
+interface RefFilter {
+  owner?: PeerId | undefined
+  name?: string
+  metadataKey?: string | undefined
+  pins: boolean | 'states'
+}
+
+const byName = (a: Ref, b: Ref): number => (a.name === b.name ? 0 : a.name < b.name ? -1 : 1)
+
 /** Lists and verifies the refs that the nodes carry, optionally of one owner or name. */
 export async function list(
   context: RefContext,
-  filter: {
-    owner?: PeerId | undefined
-    name?: string
-    metadataKey?: string | undefined
-    pins: boolean | 'states'
-  },
+  filter: RefFilter,
   signal: AbortSignal | undefined
 ): Promise<Ref[]> {
+  const pagesFrom = await pageReader(context, filter, signal)
+  const pages = await askAny(context.nodes, (node) => Array.fromAsync(pagesFrom(node)))
+  return pages.flat().sort(byName)
+}
+
+/** Like `list`, but holds one page at a time. So it fails if the node of the first page does. */
+export async function* stream(
+  context: RefContext,
+  filter: RefFilter,
+  signal: AbortSignal | undefined
+): AsyncGenerator<Ref, void> {
+  const pagesFrom = await pageReader(context, filter, signal)
+  const { first = [], rest } = await askAny(context.nodes, async (node) => {
+    const pages = pagesFrom(node)
+    return { first: (await pages.next()).value, rest: pages }
+  })
+  yield* first.sort(byName)
+  for await (const page of rest) yield* page.sort(byName)
+}
+
+/** Returns the function that yields a node's verified pages. */
+async function pageReader(context: RefContext, filter: RefFilter, signal: AbortSignal | undefined) {
   const network = await networkOf(context, signal)
   const { owner, name, metadataKey, pins } = filter
   const query = new URLSearchParams(READS_DELTAS)
@@ -267,13 +293,12 @@ export async function list(
   const refOfOne = async (one: Json): Promise<Ref> => {
     return refOf(await parseSigned((crypto) => readRef(fromHex(String(one.record)), network, crypto)), one)
   }
-  const all = await askAny(context.nodes, async (node) => {
-    const verified: Ref[][] = []
-    for await (const page of pagesOf('refs', query, (path) => context.nodes.json(node, { path, signal })))
-      verified.push(await verifyReply(node, () => Promise.all((page as { refs: Json[] }).refs.map(refOfOne))))
-    return verified.flat()
-  })
-  return all.filter(matches).sort((a, b) => (a.name === b.name ? 0 : a.name < b.name ? -1 : 1))
+  return async function* (node: NodeAt): AsyncGenerator<Ref[], undefined> {
+    for await (const page of pagesOf('refs', query, (path) => context.nodes.json(node, { path, signal }))) {
+      const refs = await verifyReply(node, () => Promise.all((page as { refs: Json[] }).refs.map(refOfOne)))
+      yield refs.filter(matches)
+    }
+  }
 }
 
 export function staleNodeError(node: NodeAt, name: string): CairnError {

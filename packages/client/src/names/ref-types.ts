@@ -65,7 +65,7 @@ export interface RefListOptions extends RefOptions {
   all?: boolean
   /** Every owner of a private network. Elsewhere this client's key, the first node and its siblings. */
   trusted?: boolean
-  /** Adds the refs that store pins, or at least those of backup states. */
+  /** Adds the refs that store pins, or at least those of backup states. With all pins it is not sorted. */
   pins?: boolean | 'states'
   name?: string
   /** Only the names with this metadata key. */

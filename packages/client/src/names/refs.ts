@@ -4,13 +4,13 @@
  */
 import { decodePin, hasOneOwner, type PeerId, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { listOfAll } from '../nodes/list.ts'
+import { listOf } from '../nodes/list.ts'
 import type { Nodes } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
 import { wait } from '../nodes/wait.ts'
 import type { RefKey } from './keys.ts'
 import { ownersByName, ownerToSet, readByName, readOf, trustedOwners } from './owners.ts'
-import { firstId, list, networkInfo, type RefContext, read } from './ref-read.ts'
+import { firstId, list, networkInfo, type RefContext, read, stream } from './ref-read.ts'
 import { setByNetwork, setByNode } from './ref-set.ts'
 import type { Ref, RefListOptions, RefSetOptions, Refs, UploadRefs } from './ref-types.ts'
 import { checkNewName, type NameLookups, nameFinder, resolveTarget } from './target.ts'
@@ -57,24 +57,28 @@ export function createRefs(nodes: Nodes, key: RefKey | undefined): UploadRefs {
     sharedOwner,
     creator: async (signal) =>
       key?.id ?? (await networkInfo(context, signal)).owner ?? firstId(context, signal),
-    list: (options = {}) => listOfAll(() => listRefs(context, options)),
+    list: (options = {}) => listOf(() => listRefs(context, options)),
     ...readsFrom({ get, findLonger: async () => findName }),
     owners,
     owner
   }
 }
 
-async function listRefs(context: RefContext, options: RefListOptions): Promise<Ref[]> {
+async function* listRefs(context: RefContext, options: RefListOptions): AsyncGenerator<Ref, void> {
   const { pins = false, name, metadataKey, signal } = options
   const filter = { metadataKey, pins, ...(name === undefined ? {} : { name: toRefName(name) }) }
   const owners = await ownersToList(context, options)
   // Strangers may have any number of names, so those are not even fetched.
   const isNamed = (options.owner ?? context.key) !== undefined
   const isByOwner = owners !== undefined && (isNamed || !hasOneOwner(await networkInfo(context, signal)))
-  const lists = (isByOwner ? owners : [undefined]).map((owner) => list(context, { ...filter, owner }, signal))
-  return (await Promise.all(lists))
-    .flat()
-    .filter((ref) => (pins || !decodePin(ref)?.isWellFormed) && owners?.includes(ref.owner) !== false)
+  const filters = (isByOwner ? owners : [undefined]).map((owner) => ({ ...filter, owner }))
+  const hasAllPins = pins === true && name === undefined && metadataKey === undefined
+  const lists = hasAllPins
+    ? filters.map((one) => stream(context, one, signal))
+    : await Promise.all(filters.map((one) => list(context, one, signal)))
+  for (const refs of lists)
+    for await (const ref of refs)
+      if ((pins || !decodePin(ref)?.isWellFormed) && owners?.includes(ref.owner) !== false) yield ref
 }
 
 /** Undefined for all owners. */

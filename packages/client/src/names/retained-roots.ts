@@ -1,5 +1,6 @@
-/** The roots whose digest records are searched: all pins, and each state that a name retains, as a pin. */
+/** The roots whose digest records are searched: the pins, and each state that a name retains, as a pin. */
 import { facetsOf } from '@cairn/core'
+import type { PinSelection } from '../download/digest-lookup.ts'
 import type { Pin } from '../nodes/types.ts'
 import type { Pins } from './pins.ts'
 import type { RefOptions, Refs } from './ref-types.ts'
@@ -8,9 +9,13 @@ import { retainedRecords, rootsKept } from './retained-blocks.ts'
 /** The digests of strangers may be false, so their roots need `owner`. */
 export async function* retainedRoots(
   { pins, refs }: { pins: Pins; refs: Refs },
-  options: RefOptions
+  { cid, pinsMax, ...options }: RefOptions & PinSelection
 ): AsyncGenerator<Pin, void> {
-  yield* pins.list(options)
+  let listed = 0
+  for await (const pin of pins.list({ ...options, ...(cid && { cid }) })) {
+    yield pin
+    if (++listed === pinsMax) break
+  }
   for (const ref of await refs.list({ ...options, trusted: true })) {
     const { owner, name, replicas, lifetimeMs } = ref
     const records = retainedRecords(ref)

@@ -10,8 +10,11 @@ import { leastCopies } from './least-copies.ts'
 import type { Refs } from './refs.ts'
 import { treesOfRef } from './retained-blocks.ts'
 
+/** Roots that are in memory at a time, and likewise the affected ones that a result lists. */
+const ROOTS_MAX = 10_000
+
 export interface WhatIfOptions {
-  /** Reports how many pins and refs have been checked. */
+  /** Reports how many pins and refs have been checked. The total grows while the pins are listed. */
   onProgress?: (progress: { done: number; total: number }) => void
   signal?: AbortSignal | undefined
 }
@@ -41,31 +44,35 @@ export async function whatIf(
   { onProgress, signal }: WhatIfOptions
 ): Promise<WhatIf> {
   const network = await safetyWithout(nodes, lose, signal) // first, because it rejects unknown nodes
-  const roots = await rootsOf(refs, pins, signal)
   const affected: Affected[] = []
   let done = 0
-  for (const { root, names, replicas, past } of roots) {
-    onProgress?.({ done: done++, total: roots.length })
-    const statusWithout = async (lostNodes: readonly string[]): Promise<DagStatus> => {
-      const path = `/v1/status/${root}?replicas=${replicas}&${queryOf(lostNodes)}`
-      return toDagStatus(await nodes.anyJson({ path, signal }))
+  let omitted = 0
+  for await (const roots of rootsOf(refs, pins, signal)) {
+    const total = done + roots.length
+    for (const { root, names, replicas, past } of roots) {
+      onProgress?.({ done, total })
+      done++
+      const statusWithout = async (lostNodes: readonly string[]): Promise<DagStatus> => {
+        const path = `/v1/status/${root}?replicas=${replicas}&${queryOf(lostNodes)}`
+        return toDagStatus(await nodes.anyJson({ path, signal }))
+      }
+      const status = await statusWithout(lose)
+      if (status.verdict === 'healthy') continue
+      // Already collected before `keep` was raised, so losing these nodes is not the cause.
+      if (past && status.verdict === 'lost' && (await statusWithout([])).verdict === 'lost') continue
+      affected.push({ ...status, names })
     }
-    const status = await statusWithout(lose)
-    if (status.verdict === 'healthy') continue
-    // Already collected before `keep` was raised, so losing these nodes is not the cause.
-    if (past && status.verdict === 'lost' && (await statusWithout([])).verdict === 'lost') continue
-    affected.push({ ...status, names })
+    omitted += affected.sort((a, b) => leastCopies(a) - leastCopies(b)).splice(ROOTS_MAX).length
   }
-  affected.sort((a, b) => leastCopies(a) - leastCopies(b))
-  return { network, affected, roots: roots.length }
+  return { network, affected, roots: done, ...(omitted > 0 && { omitted }) }
 }
 
 function queryOf(lose: readonly string[]): string {
   return new URLSearchParams(lose.map((one) => ['without', one])).toString()
 }
 
-/** Each retained root once, with the highest N among the pins and refs that retain it. */
-async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSignal): Promise<Root[]> {
+/** The retained roots in batches. A batch has each once, with the highest N of its pins and refs there. */
+async function* rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSignal): AsyncGenerator<Root[]> {
   const roots = new Map<string, Root>()
   const register = (root: CID, name: string, replicas: number, past = false): void => {
     const known = roots.get(root.toString()) ?? { root, names: [], replicas: 0, past }
@@ -77,6 +84,9 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
   for await (const { root, name = '-', replicas, digests } of pins) {
     register(root, `pin ${name}`, replicas)
     if (digests !== undefined) register(digests, `digests of pin ${name}`, replicas)
+    if (roots.size < ROOTS_MAX) continue
+    yield [...roots.values()]
+    roots.clear()
   }
   for (const ref of await refs.list({ trusted: true, ...(signal ? { signal } : {}) })) {
     for (const { root, reach, content } of treesOfRef(ref)) {
@@ -85,5 +95,5 @@ async function rootsOf(refs: Refs, pins: AsyncIterable<Pin>, signal?: AbortSigna
       register(root, `${part}ref ${ref.name}`, ref.replicas, past)
     }
   }
-  return [...roots.values()]
+  yield [...roots.values()]
 }

@@ -24,8 +24,10 @@ export interface ContentStat {
 export interface WhatIf {
   /** Totals over all stored data. */
   network: Safety
-  /** The pins and refs that would be under-replicated, lost ones first. */
+  /** The pins and refs that would be under-replicated, lost ones first. At most 10,000. */
   affected: Affected[]
+  /** The number of further affected ones, none of which has fewer copies. */
+  omitted?: number
   /** The number of pins and refs examined. */
   roots: number
 }

@@ -91,6 +91,9 @@ export interface Trash {
   purge(id: string, options?: Signalled): Promise<void>
 }
 
+/** Entries of a listing that are opened at a time. A removal has its names in a block. */
+const OPENED_AT_ONCE = 16
+
 export function createTrash(deps: TrashDependencies): Trash {
   const { secrets } = deps.encryption
   const opened = async (json: unknown): Promise<TrashEntry> => {
@@ -162,7 +165,8 @@ export function createTrash(deps: TrashDependencies): Trash {
     async list({ signal } = {}) {
       const answer = await deps.nodes.anyJson({ path: '/v1/trash', signal })
       const entries: TrashEntry[] = []
-      for (const json of (answer as { entries: unknown[] }).entries) entries.push(await opened(json))
+      for (const left = (answer as { entries: unknown[] }).entries; left.length > 0;)
+        entries.push(...(await Promise.all(left.splice(0, OPENED_AT_ONCE).map(opened))))
       return entries
     },
     async restore(entry, { into = '', ...work } = {}) {
