@@ -7,7 +7,7 @@ import { compile } from './machine/bundle.ts'
 import { EXIT } from './random/exit-codes.ts'
 import { archivedStates, unarchive } from './scenario/archive.ts'
 import { formThree, randomFiles, untilConnected } from './scenario/network.ts'
-import { simulate } from './scenario/simulate.ts'
+import { type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const LIMIT = 10
@@ -48,6 +48,31 @@ test('a full table refuses new names, serves the others and pins, and a removal 
     },
     program
   ))
+
+test('a full trash refuses only the removal, after a warning, and a purge frees a place', async () => {
+  const file = 'core/src/refs/rules/system-names.ts'
+  const smallTrash = { file, find: 'TRASH_ENTRIES_MAX = 15_000', put: 'TRASH_ENTRIES_MAX = 5' }
+  const scenario = async (sim: Simulation): Promise<void> => {
+    const [host] = await formThree(sim)
+    const put = async (): Promise<void> => {
+      host.writeFiles('/notes', randomFiles(sim, 'note', 1, 100))
+      await host.cairn('put /notes --name notes')
+    }
+    const warnings: (string | undefined)[] = []
+    for (let i = 0; i < 5; i++) {
+      await put()
+      await host.cairn('rm notes')
+      warnings.push(/trash has (\d) of at most 5 entries/.exec((await host.cairn('status')).stdout)?.[1])
+    }
+    assert.equal(warnings, [undefined, undefined, undefined, '4', '5'])
+    await put()
+    assert.match((await host.cairn('rm notes', { exit: 'any' })).stderr, 'its limit of 5 entries')
+    await host.cairn('get notes --output /copy')
+    await host.cairn('trash purge --all --yes')
+    await host.cairn('rm notes')
+  }
+  await simulate(SEED, scenario, await compile([smallTrash]))
+})
 
 test('a network whose tables were full of pins and removed names before the archive accepts both again', () =>
   simulate(

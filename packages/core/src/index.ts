@@ -549,7 +549,7 @@ export {
   REFS_MAX,
   refusalOf,
   storedRef,
-  tableWarning
+  tableWarnings
 } from './refs/table.ts'
 export { unfinishedPin } from './refs/unfinished-pins.ts'
 export { latestCounter } from './refs/voter-state.ts'

@@ -48,6 +48,7 @@ import { isVoid } from './rules/void-pins.ts'
  */
 export const REFS_MAX = 100_000
 const WARNING_PERCENT = 80
+const TRASH_HINT = 'remove with --permanent or a shorter --lifetime, or run cairn trash purge --all'
 const NAMES_HINT = 'remove some names, or store new data under existing names or as objects of a bucket'
 /** Archived refs that stay decoded after they were read: a page of a listing. */
 const COLD_REFS_MAX = 1_024
@@ -210,19 +211,21 @@ function idOf({ recent, crypto: { sha256 } }: RefTable, record: Uint8Array): str
 
 const nameCount = ({ stored, archivable }: RefTable): number => stored.size - archivable.size
 
-const isTrash = (record: RefRecord | undefined): boolean => internalRefKind(record?.name ?? '') === 'trash'
+const isTrash = (record: RefRecord): boolean => internalRefKind(record.name) === 'trash'
 
-/** Looks at every name, so call it only near the limit. */
-function trashCount({ stored, archivable }: RefTable): number {
-  let count = 0
-  for (const [id, { entry }] of stored) if (isTrash(entry.best?.record) && !archivable.has(id)) count++
-  return count
+/** Looks at every name, so call it only near a limit. */
+function trashRecords({ stored, archivable }: RefTable): RefRecord[] {
+  const records: RefRecord[] = []
+  for (const [id, { entry }] of stored)
+    if (entry.best !== undefined && isTrash(entry.best.record) && !archivable.has(id))
+      records.push(entry.best.record)
+  return records
 }
 
 /** Trash entries have their own limit, so a full table allows a removal, and the removal frees a place. */
 function isFullFor(table: RefTable, record: RefRecord): boolean {
   if (nameCount(table) < REFS_MAX) return false
-  const trash = trashCount(table)
+  const trash = trashRecords(table).length
   return isTrash(record) ? trash >= TRASH_ENTRIES_MAX : nameCount(table) - trash >= REFS_MAX
 }
 
@@ -267,13 +270,20 @@ export function refusalOf(table: RefTable, record: RefRecord): CairnError | unde
   return undefined
 }
 
-/** A warning from 80 % of the limit on. */
-export function tableWarning(table: RefTable): string | undefined {
-  const threshold = (WARNING_PERCENT * REFS_MAX) / 100
-  if (nameCount(table) < threshold) return undefined
-  const names = nameCount(table) - trashCount(table)
-  if (names < threshold) return undefined
-  return `this node has ${names} of at most ${REFS_MAX} names: ${NAMES_HINT}`
+const isNear = (count: number, limit: number): boolean => 100 * count >= WARNING_PERCENT * limit
+
+/** Warnings from 80 % of each limit on. @param owner the user whose trash counts */
+export function tableWarnings(table: RefTable, owner: PeerId): string[] {
+  if (!isNear(nameCount(table), Math.min(REFS_MAX, TRASH_ENTRIES_MAX))) return []
+  const trash = trashRecords(table)
+  const names = nameCount(table) - trash.length
+  const entries = trash.filter((record) => record.owner === owner).length
+  const warnings: string[] = []
+  if (isNear(names, REFS_MAX))
+    warnings.push(`this node has ${names} of at most ${REFS_MAX} names: ${NAMES_HINT}`)
+  if (isNear(entries, TRASH_ENTRIES_MAX))
+    warnings.push(`the trash has ${entries} of at most ${TRASH_ENTRIES_MAX} entries: ${TRASH_HINT}`)
+  return warnings
 }
 
 /** Whether this node can take a ref that a peer sends. A peer's proposer has applied the tighter limits. */

@@ -9,7 +9,7 @@ import {
   type PeerId,
   repairPausedFor,
   sleepingStoringMembers,
-  tableWarning,
+  tableWarnings,
   takersIn
 } from '@cairn/core'
 import type { Verdict } from '../api/node.ts'
@@ -110,10 +110,11 @@ function replicationText(
 }
 
 /** The addition to a reason while no put can succeed, or a limit is near. */
-export function limitsText({ core }: StatusTextDeps): string {
+export function limitsText({ core, claimer }: StatusTextDeps & Pick<Shell, 'claimer'>): string {
   const full = 'new data cannot be stored, because every online node is full: remove data, or add space'
-  const warnings = [isFullEverywhere(core.holders) ? full : undefined, tableWarning(core.refs.table)]
-  return warnings.map((warning) => (warning === undefined ? '' : `; ${warning}`)).join('')
+  const limits = tableWarnings(core.refs.table, claimer.id)
+  const warnings = isFullEverywhere(core.holders) ? [full, ...limits] : limits
+  return warnings.map((warning) => `; ${warning}`).join('')
 }
 
 /** `3 copies, except 4 that were stored with fewer` */

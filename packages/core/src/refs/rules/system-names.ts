@@ -15,8 +15,8 @@ export const FENCE_NAME_PREFIX = '.cairn-fence-'
 
 /** The prefix of the refs that hold trash entries. A number follows. Listings for users leave them out. */
 export const TRASH_NAME_PREFIX = '.cairn-trash-'
-/** Trash entries of one owner. Their listing takes about 4 MB. */
-export const TRASH_ENTRIES_MAX = 10_000
+/** Trash entries of one owner. A removal each minute keeps 10,080. Their listing must fit into 16 MiB. */
+export const TRASH_ENTRIES_MAX = 15_000
 
 /** The prefix of the refs that claim blocks for the states of a backup. The API does not list them. */
 export const CLAIM_GROUP_NAME_PREFIX = '.cairn-claims-'
