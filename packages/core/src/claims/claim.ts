@@ -67,7 +67,7 @@ export interface HeldClaim {
 export type Register = Pick<HeldClaim, 'claimant' | 'sequence' | 'live'>
 
 /** Length of a claimant as `claimantOf` gives it. */
-const CLAIMANT_BYTES = 33
+export const CLAIMANT_BYTES = 33
 export const registerCodec = struct({ claimant: hex(CLAIMANT_BYTES), sequence: varint, live: bool })
 
 const DOMAIN = toUtf8('cairn-claim/1\0')

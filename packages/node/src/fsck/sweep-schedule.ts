@@ -9,10 +9,12 @@ import { titleOf } from '../health/name-status.ts'
 import { readSweepHistory, writeSweepHistory } from '../home/sweep-file.ts'
 import type { Shell } from '../shell/shell.ts'
 import { handOver, type LeakHandoverDeps, serveLeakHandovers } from './leak-handover.ts'
+import { remindOwners, servePoolReminders } from './pool-reminders.ts'
+import type { PoolReviewDeps } from './pool-review.ts'
 import type { FoundLeak } from './suspects.ts'
 import { runSweep, type SweepDeps } from './sweep.ts'
 
-type SweepsDeps = SweepDeps & AllPeersDeps & LeakHandoverDeps & Pick<Shell, 'during'>
+type SweepsDeps = SweepDeps & AllPeersDeps & LeakHandoverDeps & PoolReviewDeps & Pick<Shell, 'during'>
 
 const ORPHANS_ADVICE = 'Unless an upload is running, cairn fsck --repair frees their space'
 
@@ -45,6 +47,7 @@ export function startSweeps(shell: SweepsDeps): () => void {
     if (orphans > 0)
       shell.log('warn', `the sweep has found ${counted(orphans, 'claim')} of no name. ${ORPHANS_ADVICE}`)
     await shell.during(writeSweepHistory(shell.home.path, history))
+    await remindOwners(shell, found.pooled)
   }
   const logFailure = (what: string) => (error: unknown) => {
     if (!signal.aborted) shell.log('warn', `${what}, and will be repeated: ${asCairnError(error).message}`)
@@ -57,6 +60,7 @@ export function startSweeps(shell: SweepsDeps): () => void {
   }
 
   serveLeakHandovers(shell)
+  servePoolReminders(shell)
   const stop = runPeriodically(pollMs, poll, logFailure('the sweep for leaked claims failed'))
   return () => {
     abort.abort()

@@ -6,9 +6,11 @@
 import { randomInt } from 'node:crypto'
 import { keyOf } from '@cairn/blocks'
 import {
+  type BlockKey,
   CairnError,
   createKeyFilter,
   isLeakable,
+  isPooledClaim,
   type KeyFilter,
   LEAKS_MAX,
   type Retention,
@@ -53,6 +55,8 @@ export interface SweepResult {
   readonly leaks: Map<string, FoundLeak>
   /** Likewise, the number of the user's claims that only `fsck --repair` may end. */
   orphans: number
+  /** The unreached blocks with a pooled claim, by claimant. At most `LEAKS_MAX` of each. */
+  readonly pooled: Map<string, BlockKey[]>
   /** Whether it has read every name in full, and found nothing that a later sweep could end. */
   isClean: boolean
 }
@@ -69,13 +73,19 @@ interface Sweep extends RetainedWalk {
 export function runSweep(shell: SweepDeps, history: SweepHistory, signal: AbortSignal): Promise<SweepResult> {
   const sweepWith = async (visited: ScratchSet): Promise<SweepResult> => {
     const reached = createKeyFilter(randomInt(2 ** 31))
-    const result: SweepResult = { suspects: new Map(), leaks: new Map(), orphans: 0, isClean: true }
+    const result: SweepResult = {
+      suspects: new Map(),
+      leaks: new Map(),
+      orphans: 0,
+      pooled: new Map(),
+      isClean: true
+    }
     const sweep: Sweep = { shell, signal, visited, generation: 0, history, reached, result, leaked: 0 }
     for await (const { names, unfolded } of listRecords(shell, { signal })) {
       if (unfolded.length > 0) result.isClean = false
       await walkNames(sweep, names)
     }
-    for await (const batch of inBatches(unreachedClaims(shell, reached, signal))) {
+    for await (const batch of inBatches(unreachedClaims(sweep))) {
       if (result.suspects.size >= SUSPECTS_MAX) {
         result.isClean = false
         break
@@ -142,16 +152,24 @@ async function judgeBatch(sweep: Sweep, batch: readonly UnreachedClaim[]): Promi
   }
 }
 
-async function* unreachedClaims(
-  { store }: SweepDeps,
-  reached: KeyFilter,
-  signal: AbortSignal
-): AsyncGenerator<UnreachedClaim, void> {
-  for await (const heads of blocksIn(store, 0, SLOTS)) {
+/** Yields the claims that may have leaked, and notes the pooled ones in the result. */
+async function* unreachedClaims({
+  shell,
+  reached,
+  signal,
+  result
+}: Sweep): AsyncGenerator<UnreachedClaim, void> {
+  for await (const heads of blocksIn(shell.store, 0, SLOTS)) {
     signal.throwIfAborted()
     for (const { key, claims } of heads) {
       if (reached.mayHave(key)) continue
-      for (const register of claims) if (isLeakable(register)) yield { key, register }
+      for (const register of claims) {
+        if (isLeakable(register)) yield { key, register }
+        else if (register.live && isPooledClaim(register)) {
+          const keys = result.pooled.getOrInsert(register.claimant, [])
+          if (keys.length < LEAKS_MAX) keys.push(key)
+        }
+      }
     }
   }
 }
