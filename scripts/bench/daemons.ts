@@ -81,7 +81,7 @@ function takePeakMib(pid: number): number {
 }
 
 /** The peak resident size, or the present one without mapped files. 0 once the process has exited. */
-export function memoryMibOf(pid: number, field: 'VmHWM' | 'RssAnon'): number {
+export function memoryMibOf(pid: number, field: 'VmHWM' | 'VmRSS' | 'RssAnon'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8') // exists until this process reaps it
   return Number(new RegExp(`${field}:\\s*(\\d+)`).exec(status)?.[1] ?? 0) / 1_024
 }

@@ -108,16 +108,22 @@ bench('the table relates the last size to the first, and leaves out what was not
 })
 
 if (sampleOf(false, true))
-  bench('every measurement runs', async () => {
+  bench('the measurements of pins and names run', async () => {
     const small = ['--pins', '1100', '--requests', '5', '--missed', '20', '--rest', '1', '--names', '100']
+    const removals = ['--removed', '300', '--cycles', '20']
     const { stdout } = await promisify(execFile)(process.execPath, [
       ...process.execArgv,
       BENCH,
       'pins',
-      ...small
+      '--only',
+      'pins,names,removed,cycles',
+      ...small,
+      ...removals
     ])
     assert.match(stdout, '| missed pins that the node still lacks | 0 |')
     assert.match(stdout, '| creation of a name, ms |')
+    assert.match(stdout, '| refs in the archive | 3 | 303 | 3 | 3 |')
+    assert.match(stdout, '| growth per pin |')
   })
 
 bench.run()

@@ -9,7 +9,7 @@ import type { Base } from './base.ts'
 import { homeOf, NODES } from './cluster.ts'
 import { type FilledRefs, fillArchive } from './fill.ts'
 
-const archiveOf = ({ directory }: Base, node: number): string =>
+export const archiveOf = ({ directory }: Base, node: number): string =>
   join(homeOf(directory, node), 'refs', ARCHIVE_FOLDER)
 
 export async function withArchive<T>(
@@ -61,5 +61,9 @@ async function copyTable(from: string, to: string): Promise<void> {
 
 /** The size of the first node's. */
 export async function archiveMb(base: Base): Promise<number> {
-  return Number.parseInt(await run('du', ['-sb', archiveOf(base, 0)]), 10) / 1e6
+  return await folderMb(archiveOf(base, 0))
+}
+
+export async function folderMb(path: string): Promise<number> {
+  return Number.parseInt(await run('du', ['-sb', path]), 10) / 1e6
 }

@@ -36,7 +36,7 @@ export interface Cluster {
   /** Of the running nodes, since their starts. */
   cpuSeconds(): number
   /** The highest of any running node. */
-  memoryMib(field: 'VmHWM' | 'RssAnon'): number
+  memoryMib(field: 'VmHWM' | 'VmRSS' | 'RssAnon'): number
   untilMet(): Promise<void>
   /** @param windows quiet ones in a row */
   untilQuiet(windows?: number): Promise<void>

@@ -23,6 +23,9 @@ const RANGE_DIGITS = 3
 const SOURCE_ROWS_MAX = 10_000_000
 /** The listing keys that all filled refs of a kind have. */
 const COMMON_KEYS = [LISTING_KEYS.pins, LISTING_KEYS.removedPins, LISTING_KEYS.removedNames]
+/** The keys of all due times begin like this. With more digits, a range has the times of four seconds. */
+const DUE_RANGE = '05000'
+const DUE_RANGE_DIGITS = 13
 
 export interface FilledRefs {
   readonly count: number
@@ -31,6 +34,8 @@ export interface FilledRefs {
   nameOf(index: number): string
   /** The fields in which a ref differs from the template, apart from its name. */
   fieldsOf(index: number): Partial<RefBody>
+  /** By default no ref has a due time. */
+  dueMsOf?(index: number): number
 }
 
 /** Writes a new archive with all rows of `source`, and these settled refs. */
@@ -55,7 +60,7 @@ export async function fillArchive(
         ...refs.fieldsOf(index)
       })
       const { id } = local.entry
-      const row = rowOf({ crypto }, local, undefined)
+      const row = rowOf({ crypto }, local, refs.dueMsOf?.(index))
       const summary = summaryOf(bytes, row)
       load.add(STATE + id, bytes)
       for (const one of rowsOfSummary(id, summary)) add(one)
@@ -85,6 +90,7 @@ function createRangeRule(): (key: string) => string {
   const digits = STATE.length + RANGE_DIGITS
   const prefixes = COMMON_KEYS.map(indexPrefixOf)
   const longer = new Map(prefixes.map((prefix) => [prefix.slice(0, digits), prefix.length + RANGE_DIGITS]))
+  longer.set(DUE_RANGE, DUE_RANGE_DIGITS)
   return (key) => {
     const range = key.slice(0, digits)
     return longer.has(range) ? key.slice(0, longer.get(range)) : range

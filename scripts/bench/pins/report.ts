@@ -10,16 +10,17 @@ export interface Column {
 }
 
 /** Starts a column. Its values are shown even if a later measurement fails. */
-export type AddColumn = (title: string) => Values
+export type AddColumn = (title: string, values?: Iterable<readonly [string, number]>) => Values
 
-export function tableOf(columns: readonly Column[]): string {
+export function tableOf(columns: readonly Column[], { hasRatio = true } = {}): string {
   const lineOf = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
   const rows = [...new Set(columns.flatMap(({ values }) => [...values.keys()]))].map((title) => {
     const values = columns.map((column) => column.values.get(title))
     const ratio = (values.at(-1) ?? Number.NaN) / (values[0] ?? Number.NaN)
     const cells = values.map((value) => (value === undefined ? '' : figure(value)))
-    return lineOf([title, ...cells, Number.isFinite(ratio) ? ratio.toFixed(2) : ''])
+    if (hasRatio) cells.push(Number.isFinite(ratio) ? ratio.toFixed(2) : '')
+    return lineOf([title, ...cells])
   })
-  const titles = [...columns.map(({ title }) => title), 'ratio']
+  const titles = [...columns.map(({ title }) => title), ...(hasRatio ? ['ratio'] : [])]
   return [lineOf(['measure', ...titles]), lineOf(['---', ...titles.map(() => '---:')]), ...rows].join('\n')
 }

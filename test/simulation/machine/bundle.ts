@@ -9,6 +9,7 @@ import { isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { compileFunction } from 'node:vm'
+import type { Backups } from '@cairn/backup'
 import type * as client from '@cairn/client'
 import type { CairnNode, NodeOptions } from '@cairn/node'
 import { type BuildOptions, type BuildResult, build, type Plugin, stop } from 'esbuild'
@@ -32,7 +33,10 @@ const ENTRY = `Object.assign(entryPoints, {
 
 const PROCESS_START = `return function (entryPoints, ${GLOBALS.join(', ')}) {`
 
-export type Library = typeof client & { createNode(options: NodeOptions): Promise<CairnNode> }
+export type Library = typeof client & {
+  createNode(options: NodeOptions): Promise<CairnNode>
+  openBackups(): Promise<Backups>
+}
 
 export interface EntryPoints {
   /** Runs the command in `process.argv`, which ends with `process.exit`. */
