@@ -18,6 +18,8 @@ const IN_USE_MAX_SCARCE = 0.9
  * or repair would wait for space that dead bytes occupy.
  */
 const SCARCE = 1 / 8
+/** Dead bytes from which a mostly dead active segment is sealed. A quiet store might never fill it. */
+const ACTIVE_WASTE_MAX = 32 * 1024 * 1024
 /** Number of short sealed segments (under a quarter of both limits) tolerated before they are merged. */
 const SHORT_MAX = 8
 /**
@@ -51,7 +53,7 @@ export function reclaimableBytesOf(segments: ReadonlyMap<number, SegmentRow>): n
 export async function compactOne(context: CompactContext): Promise<boolean> {
   const scarce = isScarce(context.freeSpace)
   const victim = choose(context, scarce)
-  if (victim === undefined) return scarce && (await sealActive(context))
+  if (victim === undefined) return await sealActive(context, scarce)
   const row = context.segments.get(victim) as SegmentRow
   if (!row.doomed && !(await evacuate(context, victim, { isThrottled: !scarce }))) return false
   await dropSegment(context, victim)
@@ -137,14 +139,19 @@ function awaitsCollection({ catalog }: CompactContext, { live, unclaimed = 0 }: 
 }
 
 /**
- * Seals the active segment, so that it can be compacted, if it is mostly dead or a tenth of it is deleted
- * blocks. A full store never completes that segment, and the copies that filled the store are there.
+ * Seals the active segment, so that it can be compacted, if it is large and mostly dead. When space is
+ * scarce any size counts, and so does a tenth of deleted blocks: a full store never completes that segment,
+ * and the copies that filled the store are there.
  */
-async function sealActive({ segments, writer }: CompactContext): Promise<boolean> {
+async function sealActive({ segments, writer }: CompactContext, scarce: boolean): Promise<boolean> {
   const active = segments.get(writer.segment)
   if (active === undefined || active.size <= ALIGN_BYTES) return false
   const { size, live, dead = 0 } = active
-  if (live > IN_USE_MAX * size && size - dead > IN_USE_MAX_SCARCE * size) return false
+  const isMostlyDead = live <= IN_USE_MAX * size
+  const isWorthIt = scarce
+    ? isMostlyDead || size - dead <= IN_USE_MAX_SCARCE * size
+    : isMostlyDead && size - live >= ACTIVE_WASTE_MAX
+  if (!isWorthIt) return false
   await writer.seal()
   return true
 }

@@ -54,6 +54,23 @@ compact('compaction keeps live data and frees the rest, and a rebuild agrees', (
   })
 )
 
+compact('a store with ample space frees its active segment once 32 MiB of it are dead', () =>
+  inScratch((directory) =>
+    withStore({ directory, capacity: 2 ** 33 }, async (store) => {
+      const entries = Array.from({ length: 40 }, (_, i) => entry(i, 1_000_000))
+      const bytesAfterDeleting = async (some: typeof entries): Promise<number> => {
+        await store.delete(some.map(({ key }) => key))
+        await store.compactNow()
+        return store.usage().diskBytes
+      }
+      await store.put(entries)
+      assert.ok((await bytesAfterDeleting(entries.slice(10))) >= 40_000_000)
+      assert.ok((await bytesAfterDeleting(entries.slice(2, 10))) < 20_000_000)
+      for (const { key, bytes } of entries.slice(0, 2)) assert.equal(await store.get(key), bytes)
+    })
+  )
+)
+
 compact('a store whose capacity was lowered below its content deletes, and shrinks to fit', () =>
   inScratch(async (directory) => {
     const entries = Array.from({ length: 48 }, (_, i) => entry(i, 1_000_000))
