@@ -24,11 +24,18 @@ const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const GRACE_MS = 10 * MINUTE
 const CAPACITY = '--capacity 256MiB'
 
+/** A pin of stored content then claims in its commit, as a name does. */
+const PINS_WITHOUT_UPLOADS = {
+  file: 'node/src/names/pin-updates.ts',
+  find: 'if (isOfSibling ||',
+  put: 'if (true ||'
+}
+
 let sabotaged: Promise<Program> | undefined
 
 /** Every release ends too many claims, and no commit claims a block that is stored already. */
 async function withWrongClaims(scenario: (sim: Simulation) => Promise<void>): Promise<void> {
-  sabotaged ??= compile([wrongTombstones(1), droppedClaims(1)])
+  sabotaged ??= compile([wrongTombstones(1), droppedClaims(1), PINS_WITHOUT_UPLOADS])
   const play = (sim: Simulation): Promise<void> => {
     sim.mayLackClaims = true
     return scenario(sim)
