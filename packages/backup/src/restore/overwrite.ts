@@ -68,7 +68,9 @@ export async function writeExactly(
     if (!stats.isDirectory()) await beforeReplace(path, stats)
   }
   for (const path of conflicts) await removeEntry(path, failed, checkConflict)
-  if (conflicts.length > 0) return { ...(await write((_, error) => failed.add(error))), deleted }
+  // The second pass also keeps what the first has written.
+  const { kept } = written
+  if (conflicts.length > 0) return { ...(await write((_, error) => failed.add(error))), kept, deleted }
   for (const error of others) failed.add(error)
   return { ...written, deleted }
 }

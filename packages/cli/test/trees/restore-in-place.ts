@@ -86,6 +86,16 @@ test('--force names what the state lacks, and --delete removes it unless the bac
     assert.equal(await filesIn(at), { ...SAVED, ...leftOut })
   }))
 
+test('a restore that replaces an entry of another type counts only the unchanged files as present', () =>
+  inScope(async ({ cairn, folder }) => {
+    const at = join(folder, 'in')
+    await write(at, { unchanged: 'ab', deleted: 'cdef', file: 'g' })
+    await cairn('backup', at, '--name', 'b')
+    for (const name of ['deleted', 'file']) await rm(join(at, name))
+    await write(at, { 'file/x': 'a folder' })
+    assert.match((await cairn('restore', 'b', '--target', at, '--delete')).stderr, /\b2 B already present/)
+  }))
+
 test('--delete stays within the paths of the backup, and spares the data directory', () =>
   inScope(async ({ cairn, folder }) => {
     await write(folder, { 'etc/a': 'a', 'srv/www/b': 'b', 'srv/other': 'o' })
