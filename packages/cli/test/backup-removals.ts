@@ -208,4 +208,13 @@ test('states with one label have titles of their own, and count once for retenti
     assert.is((await titlesOf(scope, 'b'))[0], newest)
   }))
 
+test('rm says how many other pins still keep the content', () =>
+  inScope(async ({ cairn, folder }) => {
+    await writeFile(join(folder, 'note'), 'text')
+    const cid = (await cairn('put', join(folder, 'note'), '--only-cid')).stdout.trim()
+    await cairn('pin', 'add', cid, '--title', 'copy')
+    assert.match((await cairn('rm', 'copy')).stderr, 'still kept by 1 other pin;')
+    assert.not.match((await cairn('rm', cid)).stderr, 'still kept')
+  }))
+
 test.run()

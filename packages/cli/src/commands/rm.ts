@@ -56,7 +56,8 @@ interface Argument {
   resolved: Meant
 }
 
-type Removal = Argument & RootToRemove
+/** `pinsOfRoot` includes the pins that stay. */
+type Removal = Argument & RootToRemove & { pinsOfRoot?: number }
 
 /** Every argument is resolved before anything is removed. The paths of one name are one step. */
 async function remove(session: Session, args: string[], command: Command): Promise<void> {
@@ -89,6 +90,7 @@ async function remove(session: Session, args: string[], command: Command): Promi
   const entry = await removeRoots(session, client, removals, flags)
   let lockedStates = 0
   for (const removal of removals) lockedStates += await report(session, { removal, entry }, flags)
+  reportOtherPins(session, removals)
   if (entry !== undefined || lockedStates === 0) reportRemoval(session.out, entry)
 }
 
@@ -111,7 +113,7 @@ async function pinsToRemove(
   client: Client,
   { what, resolved }: Argument,
   { title: requested, all, force }: RmFlags
-): Promise<RootToRemove> {
+): Promise<RootToRemove & Pick<Removal, 'pinsOfRoot'>> {
   const { signal } = session
   const { path, ref, sequence, pin } = resolved
   const isWhole = path.length === 0
@@ -120,7 +122,8 @@ async function pinsToRemove(
     : await client.content.locate([resolved.root, ...path].join('/'), { signal })
   const retainedAs = ref !== undefined && sequence !== undefined ? `${ref.name}@${sequence}` : undefined
   const selection = { root, title: isWhole ? (requested ?? pin?.name ?? retainedAs) : requested, all }
-  const pins = selectedPins(await client.pins.list({ cid: root, signal }), selection)
+  const listed = await client.pins.list({ cid: root, signal })
+  const pins = selectedPins(listed, selection)
   if (pins.length === 0) {
     const retainedBy = ref?.name ?? (await nameOf(client, `${root}`, signal))
     if (retainedBy === undefined) throw noPinError(selection)
@@ -129,7 +132,7 @@ async function pinsToRemove(
     })
   }
   if (isWhole) await checkUnlocked(session, client, { what, root, labels: pins }, force)
-  return { type: 'pins', pins, selection }
+  return { type: 'pins', pins, selection, pinsOfRoot: listed.length }
 }
 
 /** Resolves with the number of removed states that a lock still retains outside the trash. */
@@ -154,6 +157,15 @@ async function report(
   const backup = parseStateTitle(resolved.pin?.name ?? name)?.name
   if (backup === undefined || entry !== undefined) return 0
   return await reportRemovedStates(session, (one) => one === backup)
+}
+
+function reportOtherPins({ out }: Session, removals: readonly Removal[]): void {
+  const ofPins = removals.filter((removal) => removal.type === 'pins')
+  for (const [root, some] of Map.groupBy(ofPins, ({ selection }) => `${selection.root}`)) {
+    const others = (some[0]?.pinsOfRoot ?? 0) - some.flatMap(({ pins }) => pins).length
+    if (others > 0)
+      out.info(`still kept by ${plural(others, 'other pin')}; to remove all: cairn rm ${root} --all`)
+  }
 }
 
 /** Empty unless the name was that of a backup. */
