@@ -143,6 +143,7 @@ async function measureRequests(
 /** Returns the roots of the pins that the node has missed. */
 async function measureCatchUp(cluster: Cluster, missed: number, values: Values): Promise<string[]> {
   await cluster.stop(RESTARTED)
+  await cluster.untilMet() // a departure during a put would call for a walk of all pins
   const roots = await putPins(cluster.node(0).client, missed)
   await cluster.untilQuiet()
   const [bytes, cpuSeconds] = [loopbackBytes(), cluster.cpuSeconds()]
