@@ -37,6 +37,7 @@ friends(
       'lock-push',
       'release-now',
       'roster',
+      'unreached-pools',
       'uptime'
     ])
   })

@@ -174,8 +174,8 @@ repair(
       const [stat] = await onDisk(net.home(i), [block])
       assert.equal(
         stat?.claims.map(({ live }) => live),
-        [false, false],
-        `node ${i}`
+        [false, false, false],
+        `node ${i}: both uploads, and the repeated finish, which claims anew`
       )
     }
   })
