@@ -91,8 +91,10 @@ export async function withCluster<T>(
     untilMet: () =>
       until('the nodes have met', async () => {
         for (const { client } of running.values()) {
-          const alive = (await client.peers()).filter(({ state }) => state === 'alive').length
+          const states = (await client.peers()).map(({ state }) => state)
+          const alive = states.filter((state) => state === 'alive').length
           if (alive !== running.size) throw new Error(`a node sees ${alive} of ${running.size}`)
+          if (states.includes('suspect')) throw new Error('a node still counts a stopped one as online')
         }
       }),
     untilQuiet: (windows = 1) => untilQuiet(pids(), windows)
