@@ -45,4 +45,16 @@ fullDisks('the creation of a name fails as soon, and succeeds once there is spac
   })
 )
 
+fullDisks('a key that does not fit on the disk leaves no damaged file', () =>
+  simulate(SEED, async (sim) => {
+    const host = sim.host('a')
+    await host.start('start --replicas 1')
+    host.writeFiles('/notes', { note: sim.random.bytes(100) })
+    host.setWriteError('ENOSPC')
+    await host.cairn('put /notes --encrypt', { exit: 9 })
+    host.setWriteError(undefined)
+    await host.cairn('put /notes --encrypt')
+  })
+)
+
 fullDisks.run()

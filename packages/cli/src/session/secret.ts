@@ -3,7 +3,7 @@
  * read without it.
  */
 import { hash, randomBytes } from 'node:crypto'
-import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { open, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
 import { ifExists, syncDirectory } from '@cairn/blocks/node'
@@ -48,11 +48,7 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
   const path = secretFile(home)
   await makeKeysFolder(home)
   try {
-    await writeFile(path, `${Buffer.from(secret).toString('hex')}\n`, {
-      flag: 'wx',
-      mode: 0o600,
-      flush: true
-    })
+    await createKeyFile(path, `${Buffer.from(secret).toString('hex')}\n`)
     // The file, and the folder if it is new, survive a power cut only once their parents are synced.
     for (const folder of [dirname(path), home]) await syncDirectory(folder)
   } catch (error) {
@@ -65,6 +61,20 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
         `or write down the existing phrase (cairn key phrase), then move ${path} away`
     })
   }
+}
+
+/** A failed write, as on a full disk, leaves no file, because that would count as a damaged key. */
+async function createKeyFile(path: string, text: string): Promise<void> {
+  const file = await open(path, 'wx', 0o600)
+  try {
+    await file.writeFile(text)
+    await file.sync()
+  } catch (error) {
+    await file.close()
+    await rm(path)
+    throw error
+  }
+  await file.close()
 }
 
 /**
