@@ -52,8 +52,10 @@ fullDisks('a key that does not fit on the disk leaves no damaged file', () =>
     host.writeFiles('/notes', { note: sim.random.bytes(100) })
     host.setWriteError('ENOSPC')
     await host.cairn('put /notes --encrypt', { exit: 9 })
+    await host.cairn('key new site', { exit: 9 })
     host.setWriteError(undefined)
     await host.cairn('put /notes --encrypt')
+    await host.cairn('key new site')
   })
 )
 

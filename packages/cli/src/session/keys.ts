@@ -3,7 +3,7 @@
  * latest sequence number of each of their names, so that a stale node cannot roll one back.
  */
 import { createHash } from 'node:crypto'
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, open, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setMode } from '@cairn/blocks/fs'
 import { ifExists, replaceFile } from '@cairn/blocks/node'
@@ -31,6 +31,20 @@ export async function makeKeysFolder(home: string): Promise<void> {
   await setMode(join(home, 'keys'), 0o700)
 }
 
+/** A failed write, as on a full disk, leaves no file, because that would count as a damaged key. */
+export async function createKeyFile(path: string, content: string | Uint8Array): Promise<void> {
+  const file = await open(path, 'wx', 0o600)
+  try {
+    await file.writeFile(content)
+    await file.sync()
+  } catch (error) {
+    await file.close()
+    await rm(path)
+    throw error
+  }
+  await file.close()
+}
+
 export async function keyNames(home: string): Promise<string[]> {
   const names = (await ifExists(readdir(join(home, 'keys')))) ?? []
   return names
@@ -55,7 +69,7 @@ export async function writeSeed(home: string, name: string, seed: Uint8Array): P
   const path = pathOf(home, name)
   await makeKeysFolder(home)
   try {
-    await writeFile(path, await exportKey(seed), { flag: 'wx', mode: 0o600, flush: true })
+    await createKeyFile(path, await exportKey(seed))
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error
     throw new CairnError('FILE_EXISTS', `the key ${name} already exists`, { hint: 'choose another name' })

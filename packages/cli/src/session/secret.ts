@@ -3,13 +3,13 @@
  * read without it.
  */
 import { hash, randomBytes } from 'node:crypto'
-import { open, readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { SECRET_BYTES } from '@cairn/blocks'
 import { ifExists, syncDirectory } from '@cairn/blocks/node'
 import { CairnError, equalBytes } from '@cairn/core'
 import { CLUSTER_FOLDER } from './home.ts'
-import { makeKeysFolder } from './keys.ts'
+import { createKeyFile, makeKeysFolder } from './keys.ts'
 
 const secretFile = (home: string): string => join(home, 'keys', 'secret')
 /** An empty file that exists from the creation of the key until the user has seen its phrase. */
@@ -61,20 +61,6 @@ export async function writeSecret(home: string, secret: Uint8Array): Promise<voi
         `or write down the existing phrase (cairn key phrase), then move ${path} away`
     })
   }
-}
-
-/** A failed write, as on a full disk, leaves no file, because that would count as a damaged key. */
-async function createKeyFile(path: string, text: string): Promise<void> {
-  const file = await open(path, 'wx', 0o600)
-  try {
-    await file.writeFile(text)
-    await file.sync()
-  } catch (error) {
-    await file.close()
-    await rm(path)
-    throw error
-  }
-  await file.close()
 }
 
 /**
