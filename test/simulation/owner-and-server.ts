@@ -192,4 +192,39 @@ test('the idle and removed names of a lost machine need no friend once one has b
     await laptop.cairn('ref get removed --latest', { prints: /\(removed\)/ })
   }))
 
+test('a state whose loss was accepted does not pause retention while the friends sleep', () =>
+  simulate(SEED, async (sim) => {
+    const [server, ann, laptop] = [sim.host('server'), sim.host('ann'), sim.host('laptop')]
+    const friends = [sim.host('bob'), sim.host('cat')]
+    await formFriendsNetwork(sim, [
+      [server, '--capacity 0'],
+      ...[ann, ...friends].map((host) => [host, FLAGS] as const)
+    ])
+    const { stdout: phrase } = await ann.cairn('key phrase')
+    const backUp = (host: Host) => {
+      host.writeFiles('/letters', randomFiles(sim, 'letter', 2, 2_000))
+      return host.cairn('backup /letters --name letters --keep-last 1', { exit: [0, 6] })
+    }
+    const nightFor = async (host: Host): Promise<void> => {
+      await sim.sleep(MINUTE)
+      await Promise.all(friends.map((friend) => friend.shutDown()))
+      await untilOffline(sim, host, friends)
+    }
+    await backUp(ann)
+    await nightFor(ann)
+    await backUp(ann)
+    ann.cutPower()
+    await Promise.all(friends.map((friend) => friend.start('start')))
+    await untilOffline(sim, server, [ann])
+    await server.cairn('expel ann --yes')
+    await join(laptop, server, FLAGS)
+    await untilConnected(sim, [server, laptop, ...friends])
+    await laptop.cairn('key recover', { stdin: phrase, exit: 'any' })
+    await laptop.cairn('recover --yes --accept-losses', { exit: 7 })
+
+    await nightFor(laptop)
+    assert.not.match((await backUp(laptop)).stderr, 'could not read the previous state')
+    assert.match((await backUp(laptop)).stdout, /^removed letters@/m)
+  }))
+
 test.run()

@@ -4,8 +4,9 @@
  */
 import type { Ref } from '@cairn/client'
 import { putFacts } from '@cairn/client/internal'
-import { CairnError, isUnreadable } from '@cairn/core'
+import { CairnError, isUnreadable, sleepingBlockOf } from '@cairn/core'
 import type { Context } from '../api/context.ts'
+import { uncountedNodes } from '../states/copies.ts'
 import type { StateDescription } from '../states/description.ts'
 import { descriptionOf } from '../states/descriptions.ts'
 import { type BackupState, latestState, savedMsOf } from '../states/states.ts'
@@ -44,6 +45,7 @@ export async function predecessorsOf(
     } catch (error) {
       if (CairnError.is(error, 'DATA_LOST') || CairnError.is(error, 'WRONG_SECRET')) continue
       if (!isUnreadable(error)) throw error
+      if (state !== undefined && (await isLost(context, state, error))) continue
       failure ??= error
     }
     all.push({ root, description, state })
@@ -51,6 +53,11 @@ export async function predecessorsOf(
   }
   const wasInDoubt = all.find(({ state }) => state !== undefined)?.description?.hasLastVersions === false
   return { all, failure: failure ?? (await listingFailure(context, { name, states, wasInDoubt })) }
+}
+
+/** A read says DATA_LOST only while all nodes are online. But the blocks of sleeping nodes are known. */
+async function isLost(context: Context, { isDamaged }: BackupState, error: CairnError): Promise<boolean> {
+  return isDamaged === true && !sleepingBlockOf(error) && (await uncountedNodes(context)).length === 0
 }
 
 function candidates(
