@@ -300,6 +300,7 @@ export { SKEW_MARGIN_MS } from './refs/expiry.ts'
 export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
+export { isPartitionStoredBy, isStoredBy, onlineLearners, onlineSlotLearners } from './refs/learners.ts'
 export type { RefSelection } from './refs/listing.ts'
 export {
   checkRefState,
@@ -540,17 +541,7 @@ export {
 } from './refs/rules/writer.ts'
 export * from './refs/siblings.ts'
 export { type RefAction, type RefEvent, type RefWrite, unkeptRefs } from './refs/state.ts'
-export {
-  dropRef,
-  isPartitionStoredBy,
-  isStoredBy,
-  onlineLearners,
-  onlineSlotLearners,
-  REFS_MAX,
-  refusalOf,
-  storedRef,
-  tableWarnings
-} from './refs/table.ts'
+export { dropRef, REFS_MAX, refusalOf, storedRef, tableWarnings } from './refs/table.ts'
 export { unfinishedPin } from './refs/unfinished-pins.ts'
 export { latestCounter } from './refs/voter-state.ts'
 export { createRefWorklist, refsToVisit } from './refs/worklist.ts'

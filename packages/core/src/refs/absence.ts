@@ -6,11 +6,13 @@ import type { PeerId } from '../base/block.ts'
 import type { Holders } from '../placement/holders.ts'
 import { firstConfiguration } from './configuration.ts'
 import { isDirectoryUnknown, isRosterInForce } from './directory.ts'
+import { firstVoters } from './electorates.ts'
 import { friendsView, serversOf } from './friends.ts'
+import { directoryRecord, replicasOf } from './learners.ts'
 import { hasMajorities, registrarGroups } from './rules/directory.ts'
 import { majorityOf } from './rules/record.ts'
 import type { QuorumRead, RefContext, Refs } from './state.ts'
-import { directoryRecord, firstVoters, knownRef, replicasOf } from './table.ts'
+import { knownRef } from './table.ts'
 
 /** Whether the read must prove that the ref does not exist. */
 export function mustProveAbsence({ table, roster }: Refs, { id, latest, want }: QuorumRead): boolean {

@@ -9,6 +9,7 @@ import type { ArchivePage } from './archive.ts'
 import { scanArchive } from './archive-scans.ts'
 import { type DirectoryMessage, NAMES_PAGE, WANTED_MAX } from './directory-messages.ts'
 import type { Adoption, NameDirectory, Pull } from './directory-state.ts'
+import { directoryRecord } from './learners.ts'
 import type { LocalRef } from './local-ref.ts'
 import { directoryBytes, NO_ENTRY } from './registration.ts'
 import { hasMajorities, isListedEntry, isOpening, needsAdoption, unanimous } from './rules/directory.ts'
@@ -25,7 +26,7 @@ import {
   type RefContext,
   type Refs
 } from './state.ts'
-import { directoryRecord, ensureRef, knownRef, storedIds, storedRef, verifyEntry } from './table.ts'
+import { ensureRef, knownRef, storedIds, storedRef, verifyEntry } from './table.ts'
 
 /** Delay before a request or an announcement is repeated, ms. */
 const RETRY_MS = 1_000

@@ -16,13 +16,14 @@ import {
   startComparison
 } from './comparison.ts'
 import { createKeyIndex } from './key-index.ts'
+import { isStoredBy, onlineLearners, replicasOf } from './learners.ts'
 import { type ListAction, type ListContext, type Listings, listingsTick, onListed } from './listing.ts'
 import { createListingIndex } from './listing-index.ts'
 import type { LocalRef } from './local-ref.ts'
 import type { RefMessage } from './messages.ts'
 import { writeEntry } from './rules/entry.ts'
 import { refSlot } from './rules/record.ts'
-import { dropRef, isStoredBy, onlineLearners, type RefTable, replicasOf } from './table.ts'
+import { dropRef, type RefTable } from './table.ts'
 import { createRefWorklist, type RefWorklist, refsToVisit } from './worklist.ts'
 
 /** Interval between anti-entropy rounds, ms. */

@@ -7,6 +7,7 @@ import { onlineMembers } from '../placement/holders.ts'
 import { mayStandIn } from '../placement/sleepers.ts'
 import { scanArchive } from './archive-scans.ts'
 import { collectAtOnce } from './gc.ts'
+import { directoryRecord, isPartitionStoredBy } from './learners.ts'
 import { needsOtherVoters, reconfigurationView } from './reconfiguration-schedule.ts'
 import { LISTING_KEYS } from './rules/listing-keys.ts'
 import { encodeFields, metadataEntries } from './rules/metadata.ts'
@@ -14,7 +15,7 @@ import type { RefPartition } from './rules/partitions.ts'
 import { ELECTORATE_MIN, type RefOutline } from './rules/record.ts'
 import type { LoopbackContext, RefAction, RefContext, Refs } from './state.ts'
 import { isQuorumGone } from './stranded-pins.ts'
-import { activateRef, directoryRecord, isPartitionStoredBy, storedRef } from './table.ts'
+import { activateRef, storedRef } from './table.ts'
 
 /** Removed names per scan, and the pause after a failed one, ms. */
 const NAMES_PAGE = 512

@@ -9,6 +9,7 @@ import { onlineMembers } from '../placement/holders.ts'
 import { hasAllNames } from './archive-waking.ts'
 import { hasLostState } from './eligibility.ts'
 import { floorRenewals } from './floor-renewals.ts'
+import { directoryRecord, isStoredBy } from './learners.ts'
 import { hasRecords } from './local-ref.ts'
 import { ABSTAINED, isAbstention, type RefMessage, WITHOUT_PINS } from './messages.ts'
 import { isRecovery } from './rules/ballot.ts'
@@ -25,7 +26,7 @@ import {
   type RefContext,
   type Refs
 } from './state.ts'
-import { directoryRecord, ensureRef, isStoredBy, knownRef, storeRef } from './table.ts'
+import { ensureRef, knownRef, storeRef } from './table.ts'
 import { advanceCounter, type CatchUp, latestCounter, type PeerCopy } from './voter-state.ts'
 
 /** Interval between checks and between retransmissions, ms. */

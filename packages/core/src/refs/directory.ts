@@ -9,6 +9,7 @@ import { needsReconfiguration, nextConfiguration } from './configuration.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import type { NameDirectory } from './directory-state.ts'
 import { catchingUp } from './eligibility.ts'
+import { directoryRecord } from './learners.ts'
 import type { RefMessage } from './messages.ts'
 import { advanceRegistration, directoryBytes } from './registration.ts'
 import { createNodeRoster, type NodeRoster } from './roster.ts'
@@ -19,7 +20,6 @@ import { encodeFields, metadataEntries } from './rules/metadata.ts'
 import type { RefRecord } from './rules/record.ts'
 import { DIRECTORY_NAME } from './rules/system-names.ts'
 import type { LoopbackContext, RefAction, RefContext, Refs } from './state.ts'
-import { directoryRecord } from './table.ts'
 
 /** Interval between checks while work is pending, ms. */
 const CHECK_MS = 1_000

@@ -3,14 +3,15 @@ import type { PeerId } from '../base/block.ts'
 import { isInline } from '../migrations/inline-records.ts'
 import { firstConfiguration, nextConfiguration } from './configuration.ts'
 import { draftDirectory, isRosterInForce } from './directory.ts'
+import { electorateOf } from './electorates.ts'
 import { catchingUp } from './eligibility.ts'
 import { friendsConfiguration, friendsView, isSignedByNode } from './friends.ts'
+import { directoryRecord } from './learners.ts'
 import { type Draft, draftRef, type RefWant } from './rules/draft.ts'
 import type { RefEntry } from './rules/entry.ts'
 import { recordType } from './rules/meaning.ts'
 import { unwantedChanges, withoutUncommitted } from './rules/withdrawal.ts'
 import type { RefContext, Refs } from './state.ts'
-import { directoryRecord, electorateOf } from './table.ts'
 
 export function draftAfterRead(
   refs: Refs,

@@ -5,11 +5,12 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { onlineMembers } from '../placement/holders.ts'
+import { directoryRecord } from './learners.ts'
 import { LOST_FLOOR } from './rules/ballot.ts'
 import { isBelowFloor } from './rules/catch-up.ts'
 import { hasMajorities, registrarGroups } from './rules/directory.ts'
 import type { RefContext, Refs } from './state.ts'
-import { directoryRecord, knownRef } from './table.ts'
+import { knownRef } from './table.ts'
 import { type Eligibility, witnessOf } from './voter-state.ts'
 
 /** Wait for the other online voters once a majority has answered, ms. Short, because one may be frozen. */

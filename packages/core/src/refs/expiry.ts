@@ -5,11 +5,12 @@
 import type { PeerId } from '../base/block.ts'
 import { predatesCorrection } from '../base/clock.ts'
 import { type Context, progressOf, type RefGc, type RefGcAction } from './gc-state.ts'
+import { onlineSlotLearners } from './learners.ts'
 import type { RefMessage } from './messages.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { majorityOf, type RefRecord } from './rules/record.ts'
 import { hasOutlived } from './siblings.ts'
-import { onlineSlotLearners, type RefTable, storedRef } from './table.ts'
+import { type RefTable, storedRef } from './table.ts'
 
 /** Added to a lifetime that is measured from the clocks of other nodes, ms. It covers any wrong time zone. */
 export const SKEW_MARGIN_MS = 26 * 3_600_000

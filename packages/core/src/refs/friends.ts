@@ -8,11 +8,12 @@
 import type { PeerId } from '../base/block.ts'
 import type { KeptMember } from '../membership/state.ts'
 import { type Holders, isAsleep, isPeerOnline, onlineMembers } from '../placement/holders.ts'
+import { isSiblingOf } from './learners.ts'
 import { type NodeRoster, rosterOrder } from './roster.ts'
 import { hasMajorities } from './rules/directory.ts'
 import { recordType } from './rules/meaning.ts'
 import { ELECTORATE_MIN, type RefRecord, refSlot } from './rules/record.ts'
-import { isSiblingOf, type RefTable } from './table.ts'
+import type { RefTable } from './table.ts'
 
 /** Observed downtime halves in this much running time, ms. A week covers the habits of a household. */
 const DOWNTIME_HALVING_MS = 7 * 86_400_000

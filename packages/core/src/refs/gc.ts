@@ -16,11 +16,12 @@ import {
   removalWaitMs,
   SCAN_MS
 } from './gc-state.ts'
+import { onlineSlotLearners } from './learners.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { decodePin } from './rules/meaning.ts'
 import type { RefRecord } from './rules/record.ts'
 import { toEnd } from './rules/retention.ts'
-import { onlineSlotLearners, type RefTable } from './table.ts'
+import type { RefTable } from './table.ts'
 import { refsToVisit } from './worklist.ts'
 
 /** Refs collected concurrently. Each may take 40 MB of memory. */

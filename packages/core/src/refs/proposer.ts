@@ -6,6 +6,7 @@
 import type { PeerId } from '../base/block.ts'
 import { isPeerOnline } from '../placement/holders.ts'
 import { confirm } from './confirmation.ts'
+import { onlineLearners, ownerNodes } from './learners.ts'
 import type { RefMessage } from './messages.ts'
 import { chainOf } from './rules/draft.ts'
 import { ENTRY_BYTES_MAX, recordsOf, writeEntry } from './rules/entry.ts'
@@ -32,7 +33,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { ensureRef, knownRef, onlineLearners, ownerNodes, refusalOf, storeRef } from './table.ts'
+import { ensureRef, knownRef, refusalOf, storeRef } from './table.ts'
 import { releaseVote, voteAtOnce } from './voter.ts'
 
 export function propose(

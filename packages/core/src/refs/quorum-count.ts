@@ -4,10 +4,11 @@ import { type Holders, isPeerOnline } from '../placement/holders.ts'
 import { rosterVoters } from './absence.ts'
 import { isRosterInForce } from './directory.ts'
 import { catchingUp } from './eligibility.ts'
+import { directoryRecord, slotLearners } from './learners.ts'
 import { hasMajorities, registrarGroups } from './rules/directory.ts'
 import type { QuorumCount } from './rules/errors.ts'
 import type { Refs } from './state.ts'
-import { directoryRecord, knownRef, slotLearners } from './table.ts'
+import { knownRef } from './table.ts'
 
 /**
  * Online voters and all voters of a name as this node sees them. For an unknown name

@@ -4,10 +4,10 @@
  */
 import type { PeerId } from '../base/block.ts'
 import { isDirectoryUnknown, isRosterInForce } from './directory.ts'
+import { directoryRecord } from './learners.ts'
 import { hasMajorities, isListed, registrarGroups } from './rules/directory.ts'
 import type { RefRecord } from './rules/record.ts'
 import type { Refs } from './state.ts'
-import { directoryRecord } from './table.ts'
 
 /** Whether these nodes together know every name. This node's directory record must be the latest. */
 export function knowEveryName(refs: Refs, responders: ReadonlySet<PeerId>): boolean {

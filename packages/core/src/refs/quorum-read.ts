@@ -17,6 +17,7 @@ import {
 import { isDirectoryUnknown } from './directory.ts'
 import { buildDraft, draftAfterRead } from './drafting.ts'
 import { eligibilityFor } from './eligibility.ts'
+import { learnersOf } from './learners.ts'
 import { mayBeBehind } from './local-ref.ts'
 import { ABSTAINED, isAbstention, type RefMessage } from './messages.ts'
 import { currentVoters, isStillKnown, needsLookupAt, queryAction, queryMore, widen } from './read-queries.ts'
@@ -35,7 +36,7 @@ import {
   type RefEvent,
   type Refs
 } from './state.ts'
-import { knownRef, learnersOf, storedRef } from './table.ts'
+import { knownRef, storedRef } from './table.ts'
 
 /** Timeout of a read, ms. After it a majority is enough. */
 const READ_TIMEOUT_MS = 1_000

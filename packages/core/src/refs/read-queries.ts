@@ -7,11 +7,13 @@ import type { PeerId } from '../base/block.ts'
 import { isPeerOnline, onlineMembers } from '../placement/holders.ts'
 import { latencyScore, raiseLatency } from '../transfer/peer-load.ts'
 import { mustProveAbsence, regularVoters, rosterVoters } from './absence.ts'
+import { firstVoters } from './electorates.ts'
+import { directoryRecord, onlineLearners, slotLearners } from './learners.ts'
 import type { RefMessage } from './messages.ts'
 import { isRegistrar, registrarGroups } from './rules/directory.ts'
 import { majorityOf } from './rules/record.ts'
 import type { QuorumRead, RefAction, RefContext, Refs } from './state.ts'
-import { directoryRecord, firstVoters, knownRef, onlineLearners, slotLearners } from './table.ts'
+import { knownRef } from './table.ts'
 
 /** Asks the nodes that should know the ref, by what has been learned so far. */
 export function queryMore(refs: Refs, context: RefContext, pending: QuorumRead): RefAction[] {

@@ -1,8 +1,10 @@
 /** Schedule of the updates that no user asks for: new voters for idle refs, and unfinished proposals. */
 import type { Holders } from '../placement/holders.ts'
 import { needsReconfiguration } from './configuration.ts'
+import { mayHaveMoreVoters } from './electorates.ts'
 import { isUnlisted } from './expiry.ts'
 import { friendsView, maintainsVoters, needsFriendsConfiguration, serversOf } from './friends.ts'
+import { onlineSlotLearners } from './learners.ts'
 import { hasQuorumOnline, openProposal } from './open-proposals.ts'
 import { isListed } from './rules/directory.ts'
 import type { RefEntry } from './rules/entry.ts'
@@ -10,7 +12,6 @@ import { facetsOf, recordType } from './rules/meaning.ts'
 import type { RefOutline, RefRecord } from './rules/record.ts'
 import type { RefAction, RefContext, Refs } from './state.ts'
 import { isStrandedPin } from './stranded-pins.ts'
-import { mayHaveMoreVoters, onlineSlotLearners } from './table.ts'
 import { canFinishPin, unfinishedPin } from './unfinished-pins.ts'
 import { refsToVisit } from './worklist.ts'
 

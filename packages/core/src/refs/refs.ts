@@ -36,6 +36,7 @@ import { onForksClaimed } from './fork-claims.ts'
 import { friendsView, isOwnKey, recordDowntime } from './friends.ts'
 import { onRefCollected, refGcDeadline, refGcTick } from './gc.ts'
 import { createRefGc } from './gc-state.ts'
+import { addSiblings } from './learners.ts'
 import { type ListAction, type ListContext, startListing } from './listing.ts'
 import type { RefMessage } from './messages.ts'
 import { deleteVoided, dueRetirements, onGone } from './pin-retirement.ts'
@@ -72,15 +73,7 @@ import {
   sendTo
 } from './state.ts'
 import { isStrandedExpiringPin, isStrandedPin } from './stranded-pins.ts'
-import {
-  activateRef,
-  addSiblings,
-  createRefTable,
-  knownRef,
-  loadRef,
-  type RefTable,
-  storedRef
-} from './table.ts'
+import { activateRef, createRefTable, knownRef, loadRef, type RefTable, storedRef } from './table.ts'
 import { finishingUpdate, unfinishedPin } from './unfinished-pins.ts'
 import { onPropose, onVoteFailed, onVotePersisted } from './voter.ts'
 import { createVoterState, witnessOf } from './voter-state.ts'

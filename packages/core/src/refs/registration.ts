@@ -8,6 +8,7 @@ import { isPeerOnline } from '../placement/holders.ts'
 import type { DirectoryMessage } from './directory-messages.ts'
 import type { NameDirectory, Registration } from './directory-state.ts'
 import { eligibilityFor } from './eligibility.ts'
+import { directoryRecord } from './learners.ts'
 import { ABSTAINED, isAbstention } from './messages.ts'
 import { propose } from './proposer.ts'
 import { afterCheck } from './rollback-check.ts'
@@ -34,7 +35,7 @@ import {
   type Refs,
   sendTo
 } from './state.ts'
-import { directoryRecord, ensureRef, knownRef, refusalOf, verifyEntry } from './table.ts'
+import { ensureRef, knownRef, refusalOf, verifyEntry } from './table.ts'
 
 /** Bytes of a message that are left for the directory record and its receipts. */
 const DIRECTORY_BYTES_MAX = 20 * 1024

@@ -6,9 +6,10 @@
 import type { PeerId } from '../base/block.ts'
 import { toHex, toUtf8 } from '../base/bytes.ts'
 import type { Holders } from '../placement/holders.ts'
+import { isStoredBy } from './learners.ts'
 import type { LocalRef } from './local-ref.ts'
 import { REF_RANGES } from './messages.ts'
-import { changedSince, digestOf, isStoredBy, type RefTable, storedIds } from './table.ts'
+import { changedSince, digestOf, type RefTable, storedIds } from './table.ts'
 
 interface Range {
   /** Sorted. */

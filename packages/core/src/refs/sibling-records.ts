@@ -3,10 +3,11 @@
  * rounds, and needs a peer that knows of the sibling. A listing from any Cairn version has all current ones.
  */
 import { toHex } from '../base/bytes.ts'
+import { isSiblingOf } from './learners.ts'
 import { CURRENT_ONLY, type RefMessage } from './messages.ts'
 import { claimedRefId } from './rules/record.ts'
 import { mergePushedEntry, type RefAction, type RefContext, type Refs } from './state.ts'
-import { canStoreRef, isSiblingOf, storedRef } from './table.ts'
+import { canStoreRef, storedRef } from './table.ts'
 
 /** Call before the listing takes the page. @throws CairnError BAD_MESSAGE, WRONG_NETWORK */
 export function storeSiblingRecords(

@@ -10,11 +10,11 @@ import { predatesCorrection } from '../base/clock.ts'
 import { type Holders, isAsleep, isPeerOnline } from '../placement/holders.ts'
 import { checkIntervalMs } from '../seats/leases.ts'
 import type { SeatRules } from '../seats/rules.ts'
+import { mayHaveMoreVoters } from './electorates.ts'
 import type { KnownRef } from './rules/entry.ts'
 import { facetsOf } from './rules/meaning.ts'
 import { ELECTORATE_MIN, type RefRecord } from './rules/record.ts'
 import { isStrandedExpiringPin } from './stranded-pins.ts'
-import { mayHaveMoreVoters } from './table.ts'
 
 /** Bounds of the interval between two rounds of renewal, ms. Each round asks every online node. */
 const ROUND_MIN_MS = 5_000

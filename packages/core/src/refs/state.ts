@@ -16,6 +16,7 @@ import type { ForksClaimed } from './fork-claims.ts'
 import type { Friends } from './friends.ts'
 import type { RefCollected } from './gc.ts'
 import type { RefGc, RefGcAction } from './gc-state.ts'
+import { isStoredBy } from './learners.ts'
 import type { ListRequest } from './listing.ts'
 import { type LocalRef, stateBytes } from './local-ref.ts'
 import type { RefMessage } from './messages.ts'
@@ -29,15 +30,7 @@ import { compareRefs, type RefRecord } from './rules/record.ts'
 import type { Counter } from './rules/rollback-detection.ts'
 import type { Update, UpdateOutcome } from './rules/update.ts'
 import { withoutVoid } from './rules/void-pins.ts'
-import {
-  activateRef,
-  applyRecords,
-  ensureRef,
-  isStoredBy,
-  knownRef,
-  type RefTable,
-  verifyEntry
-} from './table.ts'
+import { activateRef, applyRecords, ensureRef, knownRef, type RefTable, verifyEntry } from './table.ts'
 import { type Eligibility, fallBehind, type VoterState } from './voter-state.ts'
 import type { RefWorklist } from './worklist.ts'
 

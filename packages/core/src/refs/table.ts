@@ -1,6 +1,6 @@
 /**
  * Table of the refs that a node knows. Those that it stores (as a learner or voter) are on disk; those that
- * it only read for callers are cached. Placement and each ref's electorate decide which nodes store it.
+ * it only read for callers are cached.
  * Idle pins and removed names are only in the archive, from which they are read when they are needed.
  */
 
@@ -9,37 +9,24 @@ import { toHex } from '../base/bytes.ts'
 import { DEFAULTS } from '../base/config.ts'
 import type { Crypto } from '../base/crypto.ts'
 import { CairnError } from '../base/errors.ts'
-import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import { createLru, evictOldest, type Lru } from '../base/lru.ts'
-import {
-  type Holders,
-  isPeerOnline,
-  onlineMembers,
-  onlyCounted,
-  reachableHolders
-} from '../placement/holders.ts'
-import { votersIn } from '../placement/seating.ts'
-import { linkSiblings, nodesOfPerson, type Persons } from '../seats/persons.ts'
+import type { Persons } from '../seats/persons.ts'
 import type { RefArchive } from './archive.ts'
 import { hasRecords, joinStates, type LocalRef, pruneRef, type Reading, readState } from './local-ref.ts'
 import { newBallot } from './rules/ballot.ts'
-import { isListedEntry, isRegistrar } from './rules/directory.ts'
 import {
   emptyEntry,
   entryDigest,
   type KnownRef,
   mergeEntry,
-  type RefEntry,
   type RefEntryBytes,
-  readEntry,
-  recordsOf
+  readEntry
 } from './rules/entry.ts'
 import type { GoneSet } from './rules/gone-set.ts'
 import { recordType } from './rules/meaning.ts'
-import { isArchivable, type RefPartition } from './rules/partitions.ts'
-import { claimedRefId, ELECTORATE_MAX, ELECTORATE_MIN, type RefRecord, refSlot } from './rules/record.ts'
+import { isArchivable } from './rules/partitions.ts'
+import { claimedRefId, type RefRecord } from './rules/record.ts'
 import { internalRefKind, TRASH_ENTRIES_MAX } from './rules/system-names.ts'
-import { votersOf } from './rules/update.ts'
 import { isVoid } from './rules/void-pins.ts'
 
 /**
@@ -371,138 +358,4 @@ export function applyRecords(table: RefTable, local: LocalRef, records: readonly
 export function digestOf(table: Pick<Reading, 'crypto'>, local: LocalRef): string {
   local.digest ??= entryDigest(local.entry, table.crypto.sha256)
   return local.digest
-}
-
-/** A ref's replication factor as far as it is known, at least three. */
-export function replicasOf(table: RefTable, entry: RefEntry | undefined): number {
-  return Math.max(ELECTORATE_MIN, entry?.best?.record.replicas ?? table.replicas)
-}
-
-export function slotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  return reachableHolders(holders, refSlot(id), replicasOf(table, knownRef(table, id)?.entry))
-}
-
-export function onlineSlotLearners(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  return slotLearners(table, holders, id).filter((peer) => isPeerOnline(holders, peer))
-}
-
-/**
- * The nodes that must store the ref: the holders of its slot, its voters, and its owner if that is a node.
- * Without the ref, an isolated owner would take its next record for the first and commit it alone.
- */
-export function learnersOf(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  const local = knownRef(table, id)
-  if (local === undefined) return slotLearners(table, holders, id)
-  if (local.learners?.view === holders.version) return local.learners.peers
-  const { entry } = local
-  const voters = recordsOf(entry).flatMap(({ record }) => [record.owner, ...record.electorate])
-  const rivals = entry.rivals.flatMap(({ record }) => votersOf(record))
-  const peers = [...new Set([...slotLearners(table, holders, id), ...voters, ...rivals])]
-  local.learners = { view: holders.version, peers }
-  return peers
-}
-
-/** The latest committed record of the directory that this node knows. */
-export function directoryRecord({ stored, directoryId }: RefTable): RefRecord | undefined {
-  return directoryId === undefined ? undefined : stored.get(directoryId)?.entry.best?.record
-}
-
-/** Records a node's proven siblings. Their refs count as changed, because other nodes now store them. */
-export function addSiblings(table: RefTable, node: PeerId, siblings: readonly PeerId[]): void {
-  if (!linkSiblings(table.persons, node, siblings)) return
-  for (const id of table.stored.keys()) if (ownerNodes(table, id).includes(node)) recordChange(table, id)
-}
-
-/** The owner of a ref and its siblings. Empty if it has none, or if the ref is unknown. */
-export function ownerNodes(table: RefTable, id: string): readonly PeerId[] {
-  const entry = table.persons.size === 0 ? undefined : knownRef(table, id)?.entry
-  const owner = (entry?.best ?? entry?.rivals[0])?.record.owner
-  return (owner && table.persons.get(owner)) ?? []
-}
-
-export function isSiblingOf({ persons }: RefTable, node: PeerId, other: PeerId): boolean {
-  return other !== node && nodesOfPerson(persons, node).includes(other)
-}
-
-/**
- * Whether a node must store the ref: as a learner, as a sibling of its owner, or as a registrar. The last two
- * may get updates only by anti-entropy, so they ask the learners when they read. Every node stores the
- * directory's own record.
- */
-export function isStoredBy(table: RefTable, holders: Holders, id: string, peer: PeerId): boolean {
-  if (id === table.directoryId || learnersOf(table, holders, id).includes(peer)) return true
-  if (ownerNodes(table, id).includes(peer)) return true
-  const directory = directoryRecord(table)
-  const entry = knownRef(table, id)?.entry
-  return (
-    directory !== undefined && entry !== undefined && isRegistrar(directory, peer) && isListedEntry(entry)
-  )
-}
-
-/** The same as `isStoredBy`, for every settled ref of a partition. */
-export function isPartitionStoredBy(
-  table: RefTable,
-  holders: Holders,
-  { slot, refClass }: RefPartition,
-  peer: PeerId
-): boolean {
-  const { kind, owner, replicas, electorate } = refClass
-  if (owner === peer || electorate.includes(peer) || table.persons.get(owner)?.includes(peer)) return true
-  if (reachableHolders(holders, slot, Math.max(ELECTORATE_MIN, replicas)).includes(peer)) return true
-  const directory = kind === 'name' ? directoryRecord(table) : undefined
-  return directory !== undefined && isRegistrar(directory, peer)
-}
-
-/**
- * The next configuration of a pin, or of a ref in a public network: the first online nodes of its slot. If
- * too few are online and their number is even, an offline one is added, which leaves the majority unchanged.
- */
-export function electorateOf(
-  holders: Holders,
-  id: string,
-  replicas: number,
-  before: readonly PeerId[] = []
-): PeerId[] {
-  const voterCount = voterCountFor(replicas)
-  if (holders.everyone.size === 0) return []
-  const order = (count: number) => votersIn(holders, refSlot(id), count)
-  const online = (count: number) => order(count).filter((peer) => isPeerOnline(holders, peer))
-  const nearest = online(voterCount + LIMITS.standIns)
-  const chosen = (nearest.length < voterCount ? online(holders.everyone.size) : nearest).slice(0, voterCount)
-  if (chosen.length === voterCount || chosen.length % 2 === 1) return chosen
-  const offline = [...order(holders.everyone.size), ...before].find((peer) => !chosen.includes(peer))
-  return offline === undefined || chosen.length === 0 ? chosen : [...chosen, offline]
-}
-
-const voterCountFor = (replicas: number) => Math.min(ELECTORATE_MAX, Math.max(ELECTORATE_MIN, replicas))
-
-/**
- * Whether `electorateOf` would give more online voters, after a failure or a join. With
- * `countsRecentlyOffline`, a voter that is within the repair delay still counts.
- */
-export function mayHaveMoreVoters(
-  holders: Holders,
-  { electorate, replicas }: Pick<RefRecord, 'electorate' | 'replicas'>,
-  countsRecentlyOffline: boolean
-): boolean {
-  const remaining = electorate.filter((peer) =>
-    countsRecentlyOffline ? holders.standing.has(peer) : isPeerOnline(holders, peer)
-  )
-  return (
-    remaining.length < Math.min(voterCountFor(replicas), onlyCounted(holders, onlineMembers(holders)).length)
-  )
-}
-
-/**
- * Other nodes that may have voted on an unknown first record, given that N - 1 may have been offline then.
- */
-export function firstVoters(table: RefTable, holders: Holders, id: string): readonly PeerId[] {
-  const order = votersIn(holders, refSlot(id), 2 * replicasOf(table, undefined) - 1)
-  return order.filter((peer) => peer !== table.self)
-}
-
-/** Online learners other than this node. */
-export function onlineLearners(table: RefTable, holders: Holders, id: string): PeerId[] {
-  const online = new Set(onlineMembers(holders))
-  return learnersOf(table, holders, id).filter((peer) => peer !== table.self && online.has(peer))
 }

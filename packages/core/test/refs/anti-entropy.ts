@@ -11,17 +11,11 @@ import {
   onAntiEntropyMessage,
   REF_COMPARE_MS
 } from '../../src/refs/anti-entropy.ts'
+import { onlineLearners } from '../../src/refs/learners.ts'
 import { startListing } from '../../src/refs/listing.ts'
 import { listPage } from '../../src/refs/listing-pages.ts'
 import type { KnownRef } from '../../src/refs/rules/entry.ts'
-import {
-  applyRecords,
-  createRefTable,
-  dropRef,
-  ensureRef,
-  onlineLearners,
-  type RefTable
-} from '../../src/refs/table.ts'
+import { applyRecords, createRefTable, dropRef, ensureRef, type RefTable } from '../../src/refs/table.ts'
 import { holdersOf, member as memberOf, peer } from '../support/data.ts'
 import { cryptoOf, NETWORK, record, voted } from '../support/refs.ts'
 

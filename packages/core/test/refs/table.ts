@@ -2,22 +2,18 @@ import { CairnError, checkRefState, joinStates } from '@cairn/core'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { removeExpiredMembers } from '../../src/placement/holders.ts'
+import { electorateOf } from '../../src/refs/electorates.ts'
+import { addSiblings, isStoredBy, learnersOf, onlineLearners, slotLearners } from '../../src/refs/learners.ts'
 import { stateBytes } from '../../src/refs/local-ref.ts'
 import type { Ballot } from '../../src/refs/rules/ballot.ts'
 import { emptyEntry, type KnownRef, writeEntry } from '../../src/refs/rules/entry.ts'
 import { sharedWith } from '../../src/refs/shared-refs.ts'
 import {
-  addSiblings,
   applyRecords,
   createRefTable,
-  electorateOf,
   ensureRef,
-  isStoredBy,
   knownRef,
-  learnersOf,
   loadRef,
-  onlineLearners,
-  slotLearners,
   verifyEntry
 } from '../../src/refs/table.ts'
 import { become, holdersOf, peer } from '../support/data.ts'
