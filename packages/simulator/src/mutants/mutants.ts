@@ -85,7 +85,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'the roster decides whether a name exists',
     experiment: 'divergedRosters',
-    file: 'core/src/refs/table.ts',
+    file: 'core/src/refs/learners.ts',
     find: 'return directoryId === undefined ? undefined : stored.get(directoryId)?.entry.best?.record',
     put: 'return undefined'
   },
