@@ -16,7 +16,7 @@ import { withScratchSet } from '../home/scratch.ts'
 import { INQUIRY_KEYS } from '../shell/queries.ts'
 import type { RefName } from '../shell/reads.ts'
 import type { Shell } from '../shell/shell.ts'
-import { claimantsOf, readName } from './checked-names.ts'
+import { claimantsOf, readName, refreshName } from './checked-names.ts'
 import { type FindingsDeps, findingsAmong } from './findings.ts'
 import { backupTitleOf, pinOf } from './pin-record.ts'
 import { type RestoreClaimsDeps, restoreClaims } from './restore-claims.ts'
@@ -130,7 +130,12 @@ async function claimUnclaimedBlocks(shell: CopyCheckDeps, ref: RefRecordView): P
   await withScratchSet(shell.home.path, async (set) => {
     for await (const blocks of createBlockScan(shell, set, {}).blocksBelow(rootsOf(name.record), '')) {
       const stored = blocks.filter(({ held }) => held)
-      const unclaimed = await findingsAmong(shell, name, () => 'current', stored)
+      const findings = await findingsAmong(shell, name, () => 'current', stored)
+      // A later record may have released these blocks, and nothing would end a claim above its tombstones.
+      if (findings.some(({ tombstone }) => tombstone !== undefined)) await refreshName(shell, name)
+      const unclaimed = findings.filter(
+        ({ tombstone }) => tombstone === undefined || name.state !== 'changed'
+      )
       if (unclaimed.length > 0 && (await restoreClaims(shell, name, unclaimed))) return
     }
   })

@@ -206,4 +206,34 @@ test(
   })
 )
 
+test(
+  'a check that another update overtakes claims none of the blocks that this releases',
+  scoped(async (use) => {
+    const node = use(await openNodes(1, NETWORKS.private)).at(0)
+    const client = inProcessClient(node, [SECRET])
+    const { cid: root } = await update(client, 'docs', filesOf('replaced'))
+    const blocks = await treeOf(node, root)
+    // The name then lacks its claims on the leaves, and the pin protects the tree during the check.
+    await lose(node, blocks.filter(isLeaf))
+    await client.putDir(filesOf('replaced'), { encrypt: false })
+    const { claims, claimer } = shellOf(node)
+    const { logRetained } = claims
+    claims.logRetained = async (record) => {
+      claims.logRetained = logRetained
+      await logRetained(record)
+      await update(client, 'docs', filesOf('newer'))
+      await node.gc({ now: true })
+    }
+    await node.refs.checkCopies({ owner: claimer.id, name: 'docs' }, { roots: [root], replicas: 1 })
+    assert.is(claims.logRetained, logRetained, 'the update has overtaken the check')
+
+    await client.pins.rm(root)
+    await node.gc({ now: true })
+    assert.equal(
+      await node.sizes(blocks),
+      blocks.map(() => undefined)
+    )
+  })
+)
+
 test.run()
