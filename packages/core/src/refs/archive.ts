@@ -38,6 +38,8 @@ export interface ArchiveQuery {
   readonly through?: string | undefined
   /** The scan may end after so many refs. */
   readonly limit: number
+  /** A hint that the refs of the page will be read. */
+  readonly needsStates?: boolean
 }
 
 export interface ArchivePage {

@@ -207,7 +207,7 @@ export function startListing(
       return isComplete ? askOthers(state, later, listing, wanted) : readAfter(result.next, later)
     }
     const limit = Math.min(selection?.limit ?? LOCAL_PAGE, LOCAL_PAGE)
-    const query = { keys: selection?.keys ?? archivedKeys(wanted), owner, after, limit }
+    const query = { keys: selection?.keys ?? archivedKeys(wanted), owner, after, limit, needsStates: true }
     return now.scan?.(query, resume) ?? resume(EMPTY_PAGE, now)
   }
   return readAfter(selection?.after, context)

@@ -30,19 +30,27 @@ export interface DueRef {
   readonly dueMs: number
 }
 
+export type StoredRef = NonNullable<ReturnType<RefArchive['read']>>
+
 type Found = Pick<Summary, 'hash' | 'classId'> & { id: string }
 
 /** @throws CairnError BUSY if the ref's rows do not match, or the error of the table */
-export function readRef(table: SortedTable, id: string): ReturnType<RefArchive['read']> {
+export function readRef(table: SortedTable, id: string): StoredRef | undefined {
   // A batch may take effect between the two reads, but no second one can begin during this call.
   for (let attempt = 0; attempt < 2; attempt++) {
     const [bytes, value] = [table.getSync(STATE + id), table.getSync(SUMMARY + id)]
     if (bytes === undefined && value === undefined) return undefined
-    const summary = value && readSummary(id, value)
-    if (bytes !== undefined && summary !== undefined && isStateOf(summary, bytes))
-      return { bytes: new Uint8Array(bytes), digest: summary.digest, dueMs: summary.dueMs }
+    const ref = intactRef(id, bytes, value)
+    if (ref !== undefined) return ref
   }
   throw damagedRef(id)
+}
+
+/** Undefined unless the rows of the state and the summary both exist, and match. */
+export function intactRef(id: string, bytes?: Buffer, summaryRow?: Buffer): StoredRef | undefined {
+  const summary = summaryRow && readSummary(id, summaryRow)
+  if (bytes === undefined || summary === undefined || !isStateOf(summary, bytes)) return undefined
+  return { bytes: new Uint8Array(bytes), digest: summary.digest, dueMs: summary.dueMs }
 }
 
 function damagedRef(id: string): CairnError {

@@ -31,6 +31,7 @@ import {
   scanRefs,
   summariesWith
 } from './archive-queries.ts'
+import { createReadAhead } from './archive-read-ahead.ts'
 import { rebuildArchive } from './archive-rebuild.ts'
 import { createArchiveTable } from './archive-table.ts'
 
@@ -85,6 +86,7 @@ export async function openArchive(directory: string, exists: boolean): Promise<A
   const table = createArchiveTable(directory, exists)
   const partitions = createPartitions()
   const absent = createLru<string, true>({ max: ABSENT_MAX })
+  const readAhead = createReadAhead()
   const dropped = new Set<string>()
   const serial = serialQueue()
   const closing = new AbortController()
@@ -239,7 +241,7 @@ export async function openArchive(directory: string, exists: boolean): Promise<A
     read(id) {
       if (!table.isCreated() || dropped.has(id) || absent.get(id)) return undefined
       try {
-        const found = readRef(readable(), id)
+        const found = readAhead.take(readable(), id) ?? readRef(readable(), id)
         if (found === undefined) absent.set(id, true)
         return found
       } catch (error) {
@@ -252,7 +254,12 @@ export async function openArchive(directory: string, exists: boolean): Promise<A
       failure === undefined && !isRepairing && (table.current() !== undefined || !table.isCreated()),
     isEmpty: () => !table.isCreated(),
     async scan(selection) {
-      const { refs, next } = await query(EMPTY_PAGE, (reader) => scanRefs(reader, selection))
+      const { refs, next } = await query(EMPTY_PAGE, async (reader) => {
+        const page = await scanRefs(reader, selection)
+        const ids = page.refs.map(({ id }) => id)
+        if (selection.needsStates === true) await readAhead.load(reader.table, ids)
+        return page
+      })
       return { refs: refs.filter(({ id }) => !dropped.has(id)), next }
     },
     summariesWith: (prefix) => query([], (reader) => summariesWith(reader, prefix)),

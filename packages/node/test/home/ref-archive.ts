@@ -155,6 +155,31 @@ for (const [kind, prefix] of Object.entries({ STATE, SUMMARY, INDEX, DUE, CLASS,
     await assertHas(again.archive, prefix === STATE ? ids.filter((id) => !damaged.includes(id)) : ids)
   })
 
+test('the states of a scanned page need no reads by key, and are never older than a write', async () => {
+  await using home = await filledHome()
+  await using opened = await openHome(home.path)
+  const { archive } = opened
+  const table = archive.table() as SortedTable
+  const byKey = ids.map((id) => archive.read(id))
+  const { getSync } = table
+  let reads = 0
+  table.getSync = (key) => {
+    reads++
+    return getSync(key)
+  }
+  await archive.scan({ ...ALL_PINS, needsStates: true })
+  assert.equal(
+    ids.map((id) => archive.read(id)),
+    byKey
+  )
+  assert.is(reads, 0)
+
+  await archive.scan({ ...ALL_PINS, needsStates: true })
+  const { bytes, row } = pins.get(first) ?? assert.unreachable()
+  await archive.write(new Map([[first, { bytes, row: { ...row, dueMs: 6_000 } }]]))
+  assert.is(archive.read(first)?.dueMs, 6_000)
+})
+
 test('a ref without its summary is not absent: the archive is unavailable until it is repaired', async () => {
   await using home = await filledHome()
   await withTable(home.path, (table) => table.write([[SUMMARY + first, undefined]]))
