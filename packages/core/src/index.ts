@@ -285,7 +285,6 @@ export {
   rangeRequestCodec,
   rangeSummariesCodec,
   type SharedArchive,
-  type SummedPartition,
   summarizeRanges,
   sumOfDigest,
   totalSum
@@ -293,6 +292,13 @@ export {
 export { rowOfState } from './refs/archive-damage.ts'
 export { entriesToExchange } from './refs/archive-merge.ts'
 export { rowOf } from './refs/archive-rows.ts'
+export {
+  createSharedSums,
+  GROUP_SLOTS,
+  SLOT_GROUPS,
+  type SummedPartition,
+  type SummedPartitions
+} from './refs/archive-sums.ts'
 export { needsReconfiguration } from './refs/configuration.ts'
 export { directoryPhase } from './refs/directory.ts'
 export { barredRefs, canVote, catchingUp } from './refs/eligibility.ts'
@@ -300,7 +306,13 @@ export { SKEW_MARGIN_MS } from './refs/expiry.ts'
 export { friendsView, needsFriendsConfiguration } from './refs/friends.ts'
 export { isRefCollector } from './refs/gc.ts'
 export { readLatestRef } from './refs/latest-read.ts'
-export { isPartitionStoredBy, isStoredBy, onlineLearners, onlineSlotLearners } from './refs/learners.ts'
+export {
+  isPartitionStoredBy,
+  isStoredBy,
+  onlineLearners,
+  onlineSlotLearners,
+  storageView
+} from './refs/learners.ts'
 export type { RefSelection } from './refs/listing.ts'
 export {
   checkRefState,

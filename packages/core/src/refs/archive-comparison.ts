@@ -19,7 +19,6 @@ import {
 import { SHA256_BYTES } from '../base/crypto.ts'
 import type { Random } from '../base/random.ts'
 import type { Task } from '../base/task.ts'
-import type { RefPartition } from './rules/partitions.ts'
 
 /** Sums have 48 bits, so that adding two is exact. */
 const SUM_DIGITS = 12
@@ -62,14 +61,10 @@ export const sumOfDigest = (digest: string): number => Number.parseInt(digest.sl
 /** @param change may be negative */
 export const addToSum = (sum: number, change: number): number => (sum + change + SUM_MODULUS) % SUM_MODULUS
 
-export interface SummedPartition extends RefPartition {
-  readonly sum: number
-}
-
 /** The part of this node's archive that one peer must store too. */
 export interface SharedArchive {
-  /** The partitions of the slots from `first` up to, but without, `end`. */
-  partitions(first: number, end: number): Iterable<SummedPartition>
+  /** The sum of the slots from `first` up to, but without, `end`. They have a common prefix. */
+  sumOfSlots(first: number, end: number): number
   /** The refs whose ids begin with a prefix that names at least a slot. */
   items(prefix: string): Task<ArchivedItem[]>
 }
@@ -142,12 +137,9 @@ function* partSums(shared: SharedArchive, prefix: string): Task<number[]> {
 function slotSums(shared: SharedArchive, prefix: string): number[] {
   const first = Number.parseInt(prefix.padEnd(SLOT_DIGITS, '0'), 16)
   const slotsPerPart = 16 ** (SLOT_DIGITS - prefix.length - 1)
-  const sums = DIGITS.map(() => 0)
-  for (const { slot, sum } of shared.partitions(first, first + 16 * slotsPerPart)) {
-    const part = Math.floor((slot - first) / slotsPerPart)
-    sums[part] = addToSum(sums[part] as number, sum)
-  }
-  return sums
+  return DIGITS.map((_, part) =>
+    shared.sumOfSlots(first + part * slotsPerPart, first + (part + 1) * slotsPerPart)
+  )
 }
 
 function itemSums(items: readonly ArchivedItem[], prefix: string): number[] {

@@ -46,6 +46,7 @@ export function directoryRecord({ stored, directoryId }: RefTable): RefRecord | 
 /** Records a node's proven siblings. Their refs count as changed, because other nodes now store them. */
 export function addSiblings(table: RefTable, node: PeerId, siblings: readonly PeerId[]): void {
   if (!linkSiblings(table.persons, node, siblings)) return
+  table.personsVersion++
   for (const id of table.stored.keys()) if (ownerNodes(table, id).includes(node)) recordChange(table, id)
 }
 
@@ -87,6 +88,11 @@ export function isPartitionStoredBy(
   if (reachableHolders(holders, slot, Math.max(ELECTORATE_MIN, replicas)).includes(peer)) return true
   const directory = kind === 'name' ? directoryRecord(table) : undefined
   return directory !== undefined && isRegistrar(directory, peer)
+}
+
+/** Changes whenever `isPartitionStoredBy` may give other results. */
+export function storageView(table: RefTable, holders: Holders): string {
+  return `${holders.version} ${table.personsVersion} ${directoryRecord(table)?.hash}`
 }
 
 /** Online learners other than this node. */

@@ -58,6 +58,8 @@ export interface RefTable {
   readonly directoryId?: string | undefined
   /** The nodes that are proven to be siblings. They store each other's refs. */
   readonly persons: Persons
+  /** Counts the changes of `persons`. */
+  personsVersion: number
   /** The time after which a removed pin is dropped, and an expired one removed, ms. */
   readonly dropRemovedPinsMs: number
   /** Without one, all refs stay in memory. */
@@ -94,6 +96,7 @@ export function createRefTable(
     dropRemovedPinsMs: DEFAULTS.dropRemovedPinsMs,
     ...options,
     persons: new Map(),
+    personsVersion: 0,
     stored: new Map(),
     archivable: new Map(),
     cold: createLru({ max: COLD_REFS_MAX }),

@@ -2,8 +2,10 @@ import {
   type ArchivedItem,
   addToSum,
   compareArchives,
+  createSharedSums,
   decode,
   encode,
+  GROUP_SLOTS,
   type RefClass,
   rangeRequestCodec,
   rangeSummariesCodec,
@@ -44,8 +46,11 @@ function archiveOf(versions: Versions, onRead: (refs: number) => void = () => un
   const slots = Map.groupBy(items, ({ id }) => refSlot(id))
   const sumOf = (some: ArchivedItem[]) => some.map(({ digest }) => sumOfDigest(digest)).reduce(addToSum, 0)
   const partitions = [...slots].map(([slot, some]) => ({ slot, sum: sumOf(some), refClass: {} as RefClass }))
+  const groups = Map.groupBy(partitions, ({ slot }) => Math.floor(slot / GROUP_SLOTS))
+  const within = (first: number, end: number) =>
+    (groups.get(Math.floor(first / GROUP_SLOTS)) ?? []).filter(({ slot }) => slot >= first && slot < end)
   return {
-    partitions: (first, end) => partitions.filter(({ slot }) => slot >= first && slot < end),
+    sumOfSlots: createSharedSums({ within, versionOf: (group) => Number(groups.has(group)) }, () => true),
     items(prefix) {
       const found = (slots.get(refSlot(prefix)) ?? []).filter(({ id }) => id.startsWith(prefix))
       onRead(found.length)

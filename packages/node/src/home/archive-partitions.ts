@@ -6,11 +6,14 @@
 import {
   addToSum,
   encode,
+  GROUP_SLOTS,
   type RefClass,
   refClassCodec,
   refSlot,
+  SLOT_GROUPS,
   SLOTS,
   type SummedPartition,
+  type SummedPartitions,
   sumOfDigest
 } from '@cairn/core'
 import type { SortedTable, TableRow } from '@cairn/store'
@@ -54,7 +57,7 @@ export interface PlannedRows {
   commit(): void
 }
 
-export interface ArchivePartitions {
+export interface ArchivePartitions extends SummedPartitions {
   /** Those of the slots from `first` up to, but without, `end`. By default all. */
   within(first?: number, end?: number): Iterable<Partition>
   classOf(classId: string): RefClass | undefined
@@ -81,6 +84,8 @@ export function createPartitions(): ArchivePartitions {
   const slots = new Map<number, readonly Partition[]>()
   /** The number of refs in each class that has any. */
   const counts = new Map<string, number>()
+  const versions = new Float64Array(SLOT_GROUPS)
+  let changes = 0
 
   const find = (slot: number, classId: string) => slots.get(slot)?.find((one) => one.classId === classId)
   const growthOf = ({ slot, classId, count }: Partition): number => count - (find(slot, classId)?.count ?? 0)
@@ -93,6 +98,7 @@ export function createPartitions(): ArchivePartitions {
     const all = count > 0 ? others.concat(partition) : others
     if (all.length === 0) slots.delete(slot)
     else slots.set(slot, all)
+    versions[Math.floor(slot / GROUP_SLOTS)] = ++changes
   }
   function* within(first = 0, end = SLOTS): Generator<Partition> {
     if (end - first < slots.size) for (let slot = first; slot < end; slot++) yield* slots.get(slot) ?? []
@@ -136,6 +142,7 @@ export function createPartitions(): ArchivePartitions {
   }
   return {
     within,
+    versionOf: (group) => versions[group] as number,
     classOf: (classId) => classes.get(classId),
     size: () => counts.values().reduce((sum, one) => sum + one, 0),
     plan(changes) {
@@ -163,6 +170,7 @@ export function createPartitions(): ArchivePartitions {
       const stored = await readClasses(table, damaged)
       const partitions = await readPartitions(table, stored, damaged)
       classes = stored
+      for (const slot of slots.keys()) versions[Math.floor(slot / GROUP_SLOTS)] = ++changes
       slots.clear()
       counts.clear()
       for (const partition of partitions) set(partition)

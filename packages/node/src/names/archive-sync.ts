@@ -13,15 +13,11 @@ import {
   encode,
   entriesToExchange,
   hex,
-  isPartitionStoredBy,
   list,
   type PeerId,
-  type RefPartition,
   rangeRequestCodec,
   rangeSummariesCodec,
   refEntryCodec,
-  refSlot,
-  type SharedArchive,
   struct,
   summarizeRanges,
   totalSum
@@ -30,6 +26,7 @@ import { pauseAfter } from '../base/duty-cycle.ts'
 import { asCairnError } from '../base/errors.ts'
 import { type RpcQuery, serveQuery } from '../shell/queries.ts'
 import { ask, type RefsState } from './ref-state.ts'
+import { createSharedArchives, type SharedArchives } from './shared-archives.ts'
 
 /** Interval between comparisons with a peer while nothing changes, ms. Its own changes start one there. */
 const IDLE_MS = 600_000
@@ -70,11 +67,10 @@ export function createArchiveSync(state: RefsState): ArchiveSync {
   const { shell, files } = state
   const { holders } = shell.core
   const peers = new Map<PeerId, PeerState>()
+  const sharedWith = createSharedArchives(state)
   let [isRunning, isStopped] = [false, false]
 
-  serveQuery(shell, RANGES, async (ranges, from) =>
-    runTask(summarizeRanges(await sharedArchive(state, from), ranges))
-  )
+  serveQuery(shell, RANGES, async (ranges, from) => runTask(summarizeRanges(await sharedWith(from), ranges)))
   serveQuery(shell, EXCHANGE, async ({ ids, entries: theirs }) => {
     const { hasChanged } = await ask<'refs-merged'>(state, { type: 'ref-merge', entries: theirs })
     return { hasChanged, entries: entriesToExchange(shell.core.refs, ids) }
@@ -89,10 +85,10 @@ export function createArchiveSync(state: RefsState): ArchiveSync {
   const visit = async (peer: PeerId): Promise<void> => {
     const last = peers.get(peer)
     const [view, batches, startedMs] = [holders.version, files.archive.batches(), performance.now()]
-    const sum = totalSum(await sharedArchive(state, peer))
+    const sum = totalSum(await sharedWith(peer))
     if (last?.view === view && last.sum === sum && startedMs < last.dueMs)
       return void peers.set(peer, { ...last, batches })
-    const result = await compare(state, peer).catch((error: unknown) => {
+    const result = await compare(state, sharedWith, peer).catch((error: unknown) => {
       if (!CairnError.is(error, 'UNREACHABLE') && !isStopped)
         shell.log('warn', `could not compare pins with ${shell.nameOf(peer)}: ${asCairnError(error).message}`)
       return 'unchanged'
@@ -123,14 +119,14 @@ export function createArchiveSync(state: RefsState): ArchiveSync {
           isRunning = false
         })
     },
-    compareWith: async (peer) => void (await compare(state, peer)),
+    compareWith: async (peer) => void (await compare(state, sharedWith, peer)),
     stop() {
       isStopped = true
     }
   }
 }
 
-async function compare(state: RefsState, peer: PeerId) {
+async function compare(state: RefsState, sharedWith: SharedArchives, peer: PeerId) {
   const { shell } = state
   const call = async <Request, Response>(query: RpcQuery<Request, Response>, request: Request) => {
     shell.usable()
@@ -146,29 +142,10 @@ async function compare(state: RefsState, peer: PeerId) {
   }
   return await runTask(
     compareArchives({
-      shared: await sharedArchive(state, peer),
+      shared: await sharedWith(peer),
       random: Math.random,
       query: (ranges) => promiseTask(call(RANGES, ranges)),
       exchange: (ids) => promiseTask(exchange(ids))
     })
   )
-}
-
-/** The refs that both this node and the peer must store. */
-async function sharedArchive({ shell, files: { archive } }: RefsState, peer: PeerId): Promise<SharedArchive> {
-  const { refs, holders } = shell.core
-  const partitions = await archive.partitions()
-  const isShared = (partition: RefPartition): boolean =>
-    isPartitionStoredBy(refs.table, holders, partition, peer) &&
-    isPartitionStoredBy(refs.table, holders, partition, shell.id)
-  return {
-    partitions: (first, end) => Iterator.from(partitions.within(first, end)).filter(isShared),
-    *items(prefix) {
-      const summaries = yield* promiseTask(archive.summariesWith(prefix))
-      return summaries.filter(({ id, classId }) => {
-        const refClass = partitions.classOf(classId)
-        return refClass !== undefined && isShared({ slot: refSlot(id), refClass })
-      })
-    }
-  }
 }
