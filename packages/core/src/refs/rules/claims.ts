@@ -220,8 +220,11 @@ export function claimsToAbandon(
   logged: readonly LoggedRoot[],
   delegates = false
 ): { tombstones: TreeClaims; remaining: readonly LoggedRoot[]; isFinished: boolean; isDeferred: boolean } {
-  // A fork's roots are retained until it is resolved.
-  const retained = [best, ...forks].flatMap((record) => retainedTrees(record, claimer))
+  // A fork's roots are retained until it is resolved. A pin that has only adopted claims needs none that a
+  // failed update has made for its root, and its removal would not end them.
+  const retained = [best, ...forks]
+    .filter((record) => forks.length > 0 || adoptedUploads(record, claimer.id).hasOwnClaims)
+    .flatMap((record) => retainedTrees(record, claimer))
   const committedSequence = claimSequence(best)
   const dropped = delegates && claimer.shared && retained.length > 0 ? claimsToEnd(claimer, best, false) : []
   const delegated = dropped.flatMap(({ roots }) => roots)

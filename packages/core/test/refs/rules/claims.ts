@@ -118,6 +118,20 @@ claims('a proposer leaves the roots in the history to the collector, if that can
   assert.equal(plan(by, after(best, undefined)), ['01 05', true], 'a removed name needs no reference counts')
 })
 
+claims('the claims of a failed update end if the pin still relies on its upload alone (seed 59003)', () => {
+  const adopting = metadata({ uploads: FIRST })
+  const pin = record([], { root: root(1), ...adopting })
+  const failed = after(pin, 1)
+  const { logged = [] } = claimsToMake(by, failed, pin, []) ?? {}
+  const plan = (best: RefRecord) => {
+    const { tombstones, isFinished } = claimsToAbandon(by, { best, forks: [] }, logged)
+    return [...options([tombstones]), isFinished]
+  }
+  assert.equal(plan(pin), ['ref  but ', false], 'it may still be committed')
+  assert.equal(plan(failed), ['ref  but 01', true])
+  assert.equal(plan(after(pin, 1, adopting)), ['ref 01 but ', true])
+})
+
 claims('a pin keeps the claims of its uploads until it is removed or replaces them', () => {
   const pin = record([], { root: root(1), ...metadata({ uploads: FIRST, past: SECOND }) })
   assert.is(claimsToMake(by, pin, undefined, []), undefined, 'the upload has claimed all of it')
