@@ -1,5 +1,13 @@
 /** The cached sums of partitions, against a plain addition, on generated changes. */
-import { addToSum, createSharedSums, type RefClass, type RefPartition, SLOTS, seeded } from '@cairn/core'
+import {
+  addToSum,
+  createSharedSums,
+  type PeerId,
+  type RefClass,
+  type RefPartition,
+  SLOTS,
+  seeded
+} from '@cairn/core'
 import type { SortedTable } from '@cairn/store'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -13,7 +21,7 @@ const EMPTY_TABLE = { range: async () => [] } as unknown as SortedTable
 
 const classOf = (replicas: number): RefClass => ({
   kind: 'pin',
-  owner: 'owner',
+  owner: 'owner' as PeerId,
   replicas,
   electorate: [],
   hasVoted: true,

@@ -175,7 +175,7 @@ test('the states of a scanned page need no reads by key, and are never older tha
   assert.is(reads, 0)
 
   await archive.scan({ ...ALL_PINS, needsStates: true })
-  const { bytes, row } = pins.get(first) ?? assert.unreachable()
+  const { bytes, row } = pins.get(first) as { bytes: Uint8Array; row: ArchiveRow }
   await archive.write(new Map([[first, { bytes, row: { ...row, dueMs: 6_000 } }]]))
   assert.is(archive.read(first)?.dueMs, 6_000)
 })
