@@ -3,14 +3,14 @@
  * file may have no copy in any state.
  */
 import { lstatSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { type GetBlock, readDirectory } from '@cairn/blocks'
 import { diskPath, type WalkPathOptions, walkPath } from '@cairn/blocks/fs'
 import type { CairnError } from '@cairn/core'
 import type { Context } from '../api/context.ts'
 import { nodeOf } from '../files/earlier-tree.ts'
 import { ownDirectories } from '../files/own-directories.ts'
-import { type Coverage, startsWith, uncoveredEntries } from '../states/coverage.ts'
+import { type Coverage, type IgnoreRules, startsWith, uncoveredEntries } from '../states/coverage.ts'
 import type { Found } from '../states/dag.ts'
 import { openReplacedRules, type ReplacedRules } from './replaced-rules.ts'
 import { type TargetDisks, targetDisks } from './target-disks.ts'
@@ -47,17 +47,15 @@ export async function compareTarget(
 /** Yields them depth first, each folder before its content. */
 export async function* extraEntries(
   { home, signal }: Context,
-  { cid, getBlock, target, coverage, disks, replacedRules }: Comparison,
+  comparison: Comparison,
   onUnread: (path: string, error: CairnError) => void
 ): AsyncGenerator<ExtraEntry, void> {
+  const { cid, getBlock, target, coverage, disks } = comparison
+  if (await isPartUncovered(comparison, home)) return
   const { kindOf } = ownDirectories(home)
   const enters: WalkPathOptions['enters'] = async ({ path, onDisk, names, stats }) =>
     disks.isCovered({ path, stats }) && (await kindOf(onDisk, names, stats)) === undefined
-  const uncoveredIn = uncoveredEntries(coverage, home)
-  const ignores: WalkPathOptions['ignores'] = async (path, onDisk) => {
-    const [isUncovered, wasIgnored] = [await uncoveredIn(path, onDisk), replacedRules.ignoresIn(onDisk)]
-    return (name, isDirectory) => isUncovered(name, isDirectory) || wasIgnored(name, isDirectory)
-  }
+  const ignores = protectedEntries(comparison, home)
   const walk = walkPath(target, { hidden: coverage.hasHidden, ignores, enters, onUnread, atOnce: true })
   /** The stored entries of each folder on the current path. */
   const open: (StoredFolder | undefined)[] = []
@@ -72,6 +70,30 @@ export async function* extraEntries(
     const isInTheWay = isDirectory && stored !== undefined && folder === undefined
     if (isCovered && (stored === undefined || isInTheWay)) yield { path, isDirectory, isInTheWay }
   }
+}
+
+/** The rules for one walk. They leave hidden entries to the caller. */
+function protectedEntries({ coverage, replacedRules }: Comparison, home: string): IgnoreRules {
+  const uncoveredIn = uncoveredEntries(coverage, home)
+  return async (path, onDisk) => {
+    const [isUncovered, wasIgnored] = [await uncoveredIn(path, onDisk), replacedRules.ignoresIn(onDisk)]
+    return (name, isDirectory) => isUncovered(name, isDirectory) || wasIgnored(name, isDirectory)
+  }
+}
+
+/** Whether a walk of the whole state would skip the restored part, or a folder above it. */
+async function isPartUncovered(comparison: Comparison, home: string): Promise<boolean> {
+  const { coverage, target } = comparison
+  const { part, sources = [[]], hasHidden } = coverage
+  for (const [depth, name] of part.entries()) {
+    const parent = part.slice(0, depth)
+    if (!sources.some((source) => startsWith(parent, source))) continue
+    if (!hasHidden && name.startsWith('.')) return true
+    const protectedIn = protectedEntries({ ...comparison, coverage: { ...coverage, part: parent } }, home)
+    const isProtected = await protectedIn([], resolve(target, ...part.slice(depth).map(() => '..')))
+    if (isProtected(name, true)) return true
+  }
+  return false
 }
 
 /** Finds the stored entry that a path on disk stands for. */

@@ -23,7 +23,7 @@ import { backupRef, readBackupRecord } from './record.ts'
 import { type BackupState, findState, latestState, statesOf } from './states.ts'
 
 type Path = readonly string[]
-type IgnoreRules = NonNullable<WalkPathOptions['ignores']>
+export type IgnoreRules = NonNullable<WalkPathOptions['ignores']>
 
 export interface Coverage {
   /** Undefined for a state of an earlier Cairn version. */

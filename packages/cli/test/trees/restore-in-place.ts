@@ -96,6 +96,31 @@ test('a restore that replaces an entry of another type counts only the unchanged
     assert.match((await cairn('restore', 'b', '--target', at, '--delete')).stderr, /\b2 B already present/)
   }))
 
+const LATER_EXCLUSIONS: Record<string, { ignored?: string; flags?: string[] }> = {
+  'an ignore file': { ignored: '.data/' },
+  'an exclusion': { flags: ['--exclude', '/.data'] },
+  '--no-hidden': { flags: ['--no-hidden'] }
+}
+
+for (const [cause, { ignored, flags }] of Object.entries(LATER_EXCLUSIONS))
+  test(`--delete of a part spares a folder that is now left out by ${cause}`, () =>
+    inScope(async ({ cairn, folder }) => {
+      const at = join(folder, 'in')
+      await write(at, { '.data/deep/old': 'o', 'other/old': 'o' })
+      await cairn('backup', at, '--name', 'b', '--hidden')
+      const { name: state } = JSON.parse((await cairn('backup', 'ls', 'b', '--json')).stdout)
+      if (ignored !== undefined) await write(at, { '.cairnignore': ignored })
+      if (flags !== undefined)
+        assert.is((await cairn('backup', at, '--name', 'b', '--allow-shrink', ...flags)).exit, 0)
+      await write(at, { '.data/deep/only-copy': 'n', 'other/new': 'n' })
+      for (const part of ['.data', '.data/deep', 'other']) {
+        const restored = await cairn('restore', `${state}/${part}`, '--target', join(at, part), '--delete')
+        assert.is(restored.exit, 0, restored.stderr)
+      }
+      assert.equal(await filesIn(join(at, '.data')), { 'deep/old': 'o', 'deep/only-copy': 'n' })
+      assert.equal(await filesIn(join(at, 'other')), { old: 'o' })
+    }))
+
 test('--delete stays within the paths of the backup, and spares the data directory', () =>
   inScope(async ({ cairn, folder }) => {
     await write(folder, { 'etc/a': 'a', 'srv/www/b': 'b', 'srv/other': 'o' })
