@@ -71,6 +71,26 @@ trash('every command that removes a whole name or pin can be undone after a coll
   })
 )
 
+trash('a restored pin shortens the life of no later pin of the same content', () =>
+  inScope(async ({ cairn, node: { client } }) => {
+    const HOUR_MS = 3_600_000
+    const cases = [
+      { removed: { name: 'a', lifetimeMs: HOUR_MS }, later: { name: 'a', lifetimeMs: 0 }, after: ['a 0'] },
+      { removed: { name: 'b', lifetimeMs: 0 }, later: { name: 'b', lifetimeMs: HOUR_MS }, after: ['b 0'] },
+      { removed: { lifetimeMs: HOUR_MS }, later: { name: 'c', lifetimeMs: 0 }, after: [` ${HOUR_MS}`, 'c 0'] }
+    ]
+    for (const [i, { removed, later, after }] of cases.entries()) {
+      const { cid } = await client.put(`content ${i}`, { ref: `name ${i}` })
+      await client.pins.add(cid, removed)
+      const { id } = JSON.parse((await cairn('pin', 'rm', `${cid}`, '--json')).stdout).trash
+      await client.pins.add(cid, later)
+      assert.is((await cairn('trash', 'restore', id)).exit, 0)
+      const pins = await client.pins.list({ cid })
+      assert.equal(pins.map(({ name = '', lifetimeMs }) => `${name} ${lifetimeMs}`).sort(), after)
+    }
+  })
+)
+
 trash('a name comes back with its own metadata and key, and a bucket with its versions', () =>
   inScope(async ({ folder, cairn, put, node }) => {
     const root = await put(join(folder, 'tree'))

@@ -182,7 +182,7 @@ export async function restoreRoots(
   const pinsFirst = items.toSorted((a, b) => Number(b.kind === 'pin') - Number(a.kind === 'pin'))
   for (const { kind, name, root, bytes: _, keyId: __, ...terms } of pinsFirst) {
     if (kind === 'pin' || name === undefined) {
-      await deps.pins.add(root, { ...omitUndefined({ name }), ...terms, hide: false, signal })
+      if (await restorePin(deps, { name, root, ...terms }, signal)) present++
       continue
     }
     const now = await setIfFree(deps.refs, name, root, { ...terms, signal }).catch((cause: unknown) => {
@@ -200,6 +200,22 @@ export async function restoreRoots(
     skipped: skippedKeys.length,
     skippedKeys
   }
+}
+
+/** A pin that exists again loses neither lifetime nor copies. Resolves with whether it did exist. */
+async function restorePin(
+  { pins }: TrashDependencies,
+  { name, root, ...removed }: Pick<Item, 'name' | 'root' | 'replicas' | 'lifetimeMs'>,
+  signal: AbortSignal | undefined
+): Promise<boolean> {
+  const ofRoot = await pins.list({ cid: root, signal })
+  const existing = ofRoot.filter((pin) => (pin.hiddenAs ?? pin.name) === name)
+  const lifetimes = [removed, ...existing].map(({ lifetimeMs }) => lifetimeMs)
+  const lifetimeMs = lifetimes.includes(0) ? 0 : Math.max(...lifetimes)
+  const replicas = Math.max(removed.replicas, ...existing.map((pin) => pin.replicas))
+  // Without a label, the request would change the root's only other pin.
+  await pins.add(root, { name: name ?? '', replicas, lifetimeMs, hide: false, signal })
+  return existing.length > 0
 }
 
 /** A name that another key restores would be another name. @throws CairnError UNAUTHORIZED */

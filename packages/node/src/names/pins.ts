@@ -15,6 +15,7 @@ import {
   isUnreadable,
   listingKeysFor,
   matchesPinQuery,
+  quoted,
   refId,
   withPastUploads
 } from '@cairn/core'
@@ -174,10 +175,10 @@ async function add(state: PinsState, pin: Pin): Promise<Pin> {
 
 /**
  * The label of the pin that a request selects. An automatic pin is not the default, except that a change of
- * the replication factor alone applies to a backup state.
+ * the replication factor alone applies to a backup state. An empty label selects the unlabelled pin.
  */
 async function labelOf(state: PinsState, root: CID, request: PinRequest): Promise<string | undefined> {
-  if (request.name !== undefined) return request.name
+  if (request.name !== undefined) return request.name === '' ? undefined : request.name
   const all = await state.locations.of(root)
   const pins: LocatedPin[] = []
   for (const one of all) if (!(await isAutomatic(state.shell, one))) pins.push(one)
@@ -197,7 +198,7 @@ async function pinStored(
   if (joined !== undefined) return joined
   return await change<Pin>(state, { root, name }, async (now) => {
     const known = now && pinOf(now)
-    if (known === undefined && request.mustExist === true) throw noPin(root, state.shell.claimer.shared)
+    if (known === undefined && request.mustExist === true) throw noPin(root, name, state.shell.claimer.shared)
     const before = known ?? { ...(await newPin(state.shell, root, { onProgress })), name }
     const { replicas = before.replicas, lifetimeMs = before.lifetimeMs } = request
     const pin = { ...before, replicas, lifetimeMs }
@@ -232,7 +233,7 @@ async function remove(
   }
   const known = await find('of')
   const resolved = known.length > 0 ? known : await find('all')
-  if (resolved.length === 0) throw noPin(root, states[0].shell.claimer.shared)
+  if (resolved.length === 0) throw noPin(root, selector.name, states[0].shell.claimer.shared)
   for (const { name, state } of resolved) await setPinRef(state.shell, name, { root: undefined }, onProgress)
   for (const state of states) {
     const groups = resolved.filter((one) => one.state === state).map(({ group }) => group)
@@ -292,9 +293,10 @@ async function contentBytes(shell: PinsDeps, root: CID): Promise<number> {
   return bytes
 }
 
-function noPin(root: CID, shared: boolean): CairnError {
+function noPin(root: CID, title: string | undefined, shared: boolean): CairnError {
+  const titled = title === undefined || title === '' ? '' : ` with the title ${quoted(title)}`
   const where = shared ? '' : '; in this network a pin must be removed on a machine of its owner'
-  return new CairnError('NOT_FOUND', `there is no pin ${root}`, {
+  return new CairnError('NOT_FOUND', `there is no pin ${root}${titled}`, {
     hint: `cairn pin ls lists all pins${where}`
   })
 }
