@@ -104,7 +104,13 @@ pins('a lookup takes one page, and finds encrypted titles', () =>
 pins('a batch removes exactly its pins, and stops at a failure', () =>
   withPins(async ({ owner, shared, other }) => {
     assert.is(await owner.pins.rmAll(owner.pins.list({ cid: shared })), 8)
-    assert.is(await owner.pins.rmAll([{ root: other, name: 'diary' }]), 1)
+    const mistaken = [{ root: other, title: 'diary' }]
+    for (const change of [owner.pins.rmAll, owner.pins.addAll]) {
+      assert.match(`${await change(mistaken).catch(String)}`, /^TypeError: .* has no option title/)
+      assert.match(`${await change(`${other}`).catch(String)}`, /^TypeError: expected a list/)
+    }
+    const diary = { root: other, name: 'diary' }
+    assert.is(await owner.pins.rmAll([diary, diary]), 1)
     assert.is(await owner.pins.rmAll([other, shared]), 0, 'neither has an unlabelled pin')
     assert.equal(titlesOf(await owner.pins.list()), ['photos/'])
 

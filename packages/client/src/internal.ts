@@ -18,8 +18,8 @@ export { portableTerms } from './names/portable-terms.ts'
 export { provenRoot, putFacts, putMetadataOf, withPutOf, writerOf } from './names/put-metadata.ts'
 export { removedIfExpired } from './names/read-before-update.ts'
 export { rootsKept } from './names/retained-blocks.ts'
+export { checkOptions, type KnownOptions } from './nodes/known-options.ts'
 export type { Call, NodeAt, Nodes } from './nodes/nodes.ts'
-export { checkOptions, type KnownOptions } from './options.ts'
 export {
   copiesByCount,
   copiesByNetwork,

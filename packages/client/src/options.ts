@@ -1,19 +1,17 @@
 /**
  * Option validation for client calls. Unknown options are rejected, so that a typo is never silently ignored.
  */
-import { nearest } from '@cairn/core'
 import type { Admin, Client, ClientOptions, Content } from './api.ts'
 import type { GetOptions } from './download/get.ts'
 import type { RefOptions, RefSetOptions } from './names/refs.ts'
+import { checkOptions, type KnownOptions, type OptionNames, wrongOption } from './nodes/known-options.ts'
 import type { Signalled } from './nodes/types.ts'
 import type { Bucket } from './upload/bucket-types.ts'
 import type { PutOptions } from './upload/importer.ts'
 import { discardStreams } from './upload/source-streams.ts'
 
-/** Requires every option of a type, so that none can be forgotten here. */
-export type KnownOptions<T> = Readonly<Record<keyof T, true>>
 /** The position of a call's options argument, and its known keys. */
-type OptionsSpec = readonly [position: number, known: Readonly<Record<string, true>>]
+type OptionsSpec = readonly [position: number, known: OptionNames]
 type Calls<T> = {
   readonly [K in keyof T]?: T[K] extends (...args: never[]) => unknown ? OptionsSpec : Calls<T[K]>
 }
@@ -234,12 +232,6 @@ export function checkClientOptions(options: ClientOptions): void {
   checkOptions('createClient', options, CLIENT)
 }
 
-/** @throws TypeError if the call does not know an option */
-export function checkOptions(call: string, options: unknown, known: OptionsSpec[1]): void {
-  const error = wrongOption(call, options, known)
-  if (error !== undefined) throw error
-}
-
 /** Wraps a client so that its calls fail with a TypeError on unknown options. */
 export function withCheckedOptions(client: Client): Client {
   return checked(client, CALLS, 'client') as Client
@@ -265,19 +257,6 @@ function checked(parts: object, calls: Calls<object>, name: string): object {
     return [key, call]
   })
   return Object.fromEntries(entries)
-}
-
-function wrongOption(call: string, args: unknown, known: OptionsSpec[1]): TypeError | undefined {
-  if (args === undefined) return undefined
-  if (typeof args !== 'object' || args === null)
-    return new TypeError(`the options of ${call} must be an object`)
-  const names = Object.keys(known)
-  const wrong = Object.entries(args).find(([key, value]) => value !== undefined && !names.includes(key))
-  if (wrong === undefined) return undefined
-  const suggestion = nearest(wrong[0], names)
-  const hint =
-    suggestion === undefined ? `known options are ${names.join(', ')}` : `did you mean ${suggestion}?`
-  return new TypeError(`${call} has no option ${wrong[0]}: ${hint}`)
 }
 
 /** A failed result that fits any call: it can be awaited, iterated, or asked for progress. */

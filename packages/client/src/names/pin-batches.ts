@@ -1,16 +1,37 @@
 /** Changes of many pins, which are read from a stream as fast as the node commits them. */
 import { CairnError, omitUndefined } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { Pins, PinToAdd, PinToRemove } from './pin-types.ts'
+import { checkOptions, type KnownOptions } from '../nodes/known-options.ts'
+import type { OpenedPin, Pins, PinToAdd, PinToRemove } from './pin-types.ts'
 
 type Items<T> = Iterable<T> | AsyncIterable<T>
 
 /** Changes in flight. An estimate: they share the node's syncs, and each may need one of its 64 listings. */
 const CHANGES_AT_ONCE = 16
 
+type Fields = Exclude<PinToAdd, CID | string>
+
+/** An item may be a listed pin. If another field such as `title` were ignored, the wrong pin would change. */
+const LISTED_FIELDS: KnownOptions<OpenedPin> = {
+  root: true,
+  name: true,
+  replicas: true,
+  lifetimeMs: true,
+  owner: true,
+  upload: true,
+  blocks: true,
+  bytes: true,
+  digests: true,
+  createdMs: true,
+  isDamaged: true,
+  hiddenAs: true
+}
+const ADDED_FIELDS: KnownOptions<OpenedPin & Fields> = { ...LISTED_FIELDS, hide: true, mustExist: true }
+
 export function addAll(pins: Pins, items: Items<PinToAdd>, signal: AbortSignal | undefined): Promise<number> {
   const add = async (item: PinToAdd): Promise<boolean> => {
-    const { root, name, hide, replicas, lifetimeMs, mustExist } = hasRoot(item) ? item : withRoot(item)
+    checkOptions('an item of client.pins.addAll', fieldsOf(item), ADDED_FIELDS)
+    const { root, name, hide, replicas, lifetimeMs, mustExist } = fieldsOf(item)
     await pins.add(root, { ...omitUndefined({ name, hide, replicas, lifetimeMs, mustExist }), signal })
     return true
   }
@@ -22,24 +43,31 @@ export function removeAll(
   items: Items<PinToRemove>,
   signal: AbortSignal | undefined
 ): Promise<number> {
+  const running = new Set<string>()
   const remove = async (item: PinToRemove): Promise<boolean> => {
+    checkOptions('an item of client.pins.rmAll', fieldsOf(item), LISTED_FIELDS)
     // Without any label, a repeated removal would take the root's only other pin.
-    const { root, name = '' } = hasRoot(item) ? item : withRoot(item)
+    const { root, name = '' } = fieldsOf(item)
+    // Concurrent removals of one pin would both succeed, and count it twice.
+    const key = `${root} ${name}`
+    if (running.has(key)) return false
+    running.add(key)
     try {
       await pins.rm(root, { name })
       return true
     } catch (error) {
       if (CairnError.is(error, 'NOT_FOUND')) return false
       throw error
+    } finally {
+      running.delete(key)
     }
   }
   return changeAll(items, remove, signal)
 }
 
-const hasRoot = <T extends { root: unknown }>(item: CID | string | T): item is T =>
-  typeof item === 'object' && 'root' in item
-
-const withRoot = (root: CID | string): Exclude<PinToAdd, CID | string> => ({ root })
+function fieldsOf<T extends { root: CID | string }>(item: CID | string | T): T | Fields {
+  return typeof item === 'object' && 'root' in item ? item : { root: item }
+}
 
 /**
  * Applies `change` to each item, and resolves with the number for which it returned true. After a failure it
@@ -50,6 +78,7 @@ async function changeAll<T>(
   change: (item: T) => Promise<boolean>,
   signal: AbortSignal | undefined
 ): Promise<number> {
+  if (typeof items === 'string') throw new TypeError('expected a list of pins, but got one string')
   // A generator queues concurrent reads, and closes its source when any reader leaves it.
   const shared = (async function* () {
     yield* items
