@@ -38,10 +38,10 @@ export async function playFolderWork(writer: Writer, work: FolderWork): Promise<
       return await raiseKeep(writer, work.name)
     default: {
       const name = work.type === 'put' ? work.name : BACKUP
-      await storeFolder(writer, name, editFolder(writer, name, work.change))
+      const warnings = await storeFolder(writer, name, editFolder(writer, name, work.change))
       const mustPrune =
         work.type === 'backup' && work.change === 'one-file' && mustHaveQuorum(writer.run, writer.host)
-      return mustPrune ? await checkPruned(writer.run, writer.host) : undefined
+      return mustPrune ? await checkPruned(writer.run, writer.host, warnings) : undefined
     }
   }
 }
@@ -75,25 +75,29 @@ function changedFolder(versions: readonly Files[], change: Change | 'large', lab
   return { ...Object.fromEntries(unchanged), ...draw(1, FILE_BYTES) }
 }
 
-export function storeFolder(
+/** Resolves with the warnings of the command. */
+export async function storeFolder(
   writer: Writer,
   name: string,
   files: Files,
   traits?: Partial<Content>
-): Promise<void> {
+): Promise<string> {
   const { run, host } = writer
   const content: Content = { files, isEncrypted: run.network.encrypts, ...traits }
   run.folders.set(name, content)
   updateFolder(host, `/${name}`, files)
   const history = run.oracle.historyOf(name)
   if (name === SCRATCH) history.replicas = 1
-  return write(writer, name, content, async () => {
+  let stderr = ''
+  await write(writer, name, content, async () => {
     const outcome = await (name === BACKUP ? backUp(writer, content) : put(writer, name, content))
+    stderr = outcome.stderr
     const promised = promisedBy(outcome, history.replicas)
     if (promised === undefined && name === BACKUP && mustHaveQuorum(run, host))
       throw new Violation('the owner and a server suffice', `${name} was not updated`)
     return promised
   })
+  return stderr
 }
 
 /** The copies that a put or backup to a name has acknowledged. Undefined if the name was not updated. */
@@ -117,6 +121,7 @@ interface Row {
 }
 
 interface Outcome {
+  stderr: string
   exit: number
   rows: Row[]
 }
@@ -130,12 +135,12 @@ export async function send({ run, host }: Writer, command: string, content: Cont
   const first = await tryCommand(host, line)
   // The lost state of a name no longer shows whether it was encrypted.
   const mustChoose = first.stdout.includes('add --encrypt or --no-encrypt')
-  const { exit, stdout } = mustChoose ? await tryCommand(host, `${line} --no-encrypt`) : first
+  const { exit, stdout, stderr } = mustChoose ? await tryCommand(host, `${line} --no-encrypt`) : first
   const rows = rowsOf<Row>(stdout)
   const { cid, replicas } = rows.find((row) => 'cid' in row) ?? {}
   content.root = cid
   if (replicas !== undefined) run.oracle.checkPrinted(command, content, replicas)
-  return { exit, rows }
+  return { exit, rows, stderr }
 }
 
 async function put(writer: Writer, name: string, content: Content): Promise<Outcome> {
@@ -155,7 +160,7 @@ export async function backUp(writer: Writer, content: Content, owner?: Host): Pr
   const { backupStates } = owner === undefined ? run : run.otherPerson!
   const backupRun = backupStates.beginRun()
   const command = `backup /${BACKUP} --keep-last ${backupStates.keepLast} --name ${BACKUP}`
-  const { exit, rows } = await send(writer, command, content)
+  const { exit, rows, stderr } = await send(writer, command, content)
   if (content.root !== undefined && wallClockMs(host.machine) < EARLIEST_TIME_MS)
     throw new Violation('any absence ends well', `${host.name} has saved a backup in 1970`)
   // A run that finds no change saves no state, but acknowledges the latest once more.
@@ -173,7 +178,7 @@ export async function backUp(writer: Writer, content: Content, owner?: Host): Pr
   }
   for (const { pruned, root } of rows) if (pruned !== undefined) backupStates.prune(pruned, root!)
   if (!isSaved(exit)) backupStates.mayHavePruned()
-  return { exit, rows }
+  return { exit, rows, stderr }
 }
 
 export async function download(run: Run, host: Host, source: string): Promise<{ files: Files } | string> {

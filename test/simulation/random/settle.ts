@@ -139,7 +139,7 @@ function read({ run, host }: Writer, target: string): Promise<string | undefined
 }
 
 /** A version cannot be written a second time, so it is deleted. */
-function storeAgain(writer: Writer, target: string): Promise<void> {
+function storeAgain(writer: Writer, target: string): Promise<unknown> {
   if (!target.includes('/')) return storeFolder(writer, target, writer.run.folders.get(target)!.files)
   if (isVersion(target)) return deleteObject(writer, target)
   return putObject(writer, target, createRandom(`${writer.label} ${target}`).bytes(2_000))

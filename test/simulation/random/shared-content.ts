@@ -24,9 +24,9 @@ const FILES = drawFiles(
   Array.from({ length: 40 }, (_, i) => `f${i}`)
 )
 
-export function putShared(writer: Writer): Promise<void> {
+export async function putShared(writer: Writer): Promise<void> {
   const foreign = writer.run.sharingFriend?.id
-  return storeFolder(writer, SHARED, FILES, {
+  await storeFolder(writer, SHARED, FILES, {
     isEncrypted: false,
     isOwnClaim: ({ signer }) => signer !== foreign
   })

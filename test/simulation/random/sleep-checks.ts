@@ -14,6 +14,8 @@ import { locksOf } from './locks.ts'
 import { isSound, membersOf, type Run } from './run.ts'
 import { BACKUP, type Fault, hasSleepers, type Step } from './steps.ts'
 
+const PAUSE_WARNING = 'No old states are removed until it can be read'
+
 /** The nodes notice a departure or a return within this time. */
 const AGREEMENT_MS_MAX = MINUTE
 const POLL_MS = 2 * SECOND
@@ -114,13 +116,36 @@ export function mustHaveQuorum(run: Run, host: Host): boolean {
   return mustBackUp(run, host) && (server!.capacity === '0' || friends.every(({ router }) => router))
 }
 
-/** Beside the states that `--keep-last` retains, only locked ones and the last complete one may stay. */
-export async function checkPruned({ backupStates }: Run, host: Host): Promise<void> {
+interface ListedState {
+  name: string
+  root?: string
+  owner?: string
+}
+
+/**
+ * Only the last state of a replaced machine tells whether a disk is absent. So its successor must remove no
+ * state until it can read that one, and must say so.
+ */
+function mustPauseRetention(run: Run, [newest, ...older]: ListedState[], warnings: string): boolean {
+  const inherited = older.find(({ owner }) => owner !== newest?.owner)
+  if (inherited === undefined || !warnings.includes(PAUSE_WARNING)) return false
+  const census = takeCensus(run.sim.hosts)
+  const sleepers = sleepersOf(run).map(({ name }) => name)
+  const blocks = census.blocksOf({ files: {}, root: inherited.root })
+  return blocks.some((key) => census.storesWith(key).every((name) => sleepers.includes(name)))
+}
+
+/**
+ * Beside the states that `--keep-last` retains, only locked ones and the last complete one may stay.
+ * @param warnings those of the last run
+ */
+export async function checkPruned(run: Run, host: Host, warnings: string): Promise<void> {
+  const { backupStates } = run
   const { stdout } = await host.cairn(`backup ls ${BACKUP} --json`)
   const locked = (await locksOf(host)).map(({ root }) => root)
-  const states = rowsOf<{ name: string; root?: string }>(stdout).filter(
-    ({ root }) => root !== undefined && !locked.includes(root)
-  )
+  const listed = rowsOf<ListedState>(stdout).filter(({ root }) => root !== undefined)
+  if (mustPauseRetention(run, listed, warnings)) return
+  const states = listed.filter(({ root }) => !locked.includes(root as string))
   if (states.length > backupStates.keepLast + 1)
     throw new Violation('the owner and a server suffice', `${states.map(({ name }) => name)} are retained`)
 }
