@@ -313,7 +313,7 @@ export {
   onlineSlotLearners,
   storageView
 } from './refs/learners.ts'
-export type { RefSelection } from './refs/listing.ts'
+export type { RefSelection } from './refs/listing-state.ts'
 export {
   checkRefState,
   joinStates,

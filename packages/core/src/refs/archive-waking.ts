@@ -7,7 +7,7 @@ import { onlineMembers } from '../placement/holders.ts'
 import { mayStandIn } from '../placement/sleepers.ts'
 import { scanArchive } from './archive-scans.ts'
 import { collectAtOnce } from './gc.ts'
-import { directoryRecord, isPartitionStoredBy } from './learners.ts'
+import { isPartitionStoredBy, storageView } from './learners.ts'
 import { needsOtherVoters, reconfigurationView } from './reconfiguration-schedule.ts'
 import { LISTING_KEYS } from './rules/listing-keys.ts'
 import { encodeFields, metadataEntries } from './rules/metadata.ts'
@@ -38,8 +38,8 @@ export function wakeRefs(refs: Refs, { nowMs }: Pick<RefContext, 'nowMs'>, ids: 
 
 /** Changes whenever `wakingRule` may give other results. */
 export function archiveView(refs: Refs, context: RefContext): string {
-  const directory = directoryRecord(refs.table)?.hash
-  return `${reconfigurationView(refs, context.holders)} ${directory} ${olderPeers(refs, context)}`
+  const storage = storageView(refs.table, context.holders)
+  return `${reconfigurationView(refs, context.holders)} ${storage} ${olderPeers(refs, context)}`
 }
 
 /** Tells the partitions whose refs must be loaded, for a handover, for other voters, or to stay. */

@@ -89,6 +89,9 @@ export function createPartitions(): ArchivePartitions {
 
   const find = (slot: number, classId: string) => slots.get(slot)?.find((one) => one.classId === classId)
   const growthOf = ({ slot, classId, count }: Partition): number => count - (find(slot, classId)?.count ?? 0)
+  const raiseVersion = (slot: number): void => {
+    versions[Math.floor(slot / GROUP_SLOTS)] = ++changes
+  }
   const set = (partition: Partition): void => {
     const { slot, classId, count } = partition
     const total = (counts.get(classId) ?? 0) + growthOf(partition)
@@ -98,7 +101,7 @@ export function createPartitions(): ArchivePartitions {
     const all = count > 0 ? others.concat(partition) : others
     if (all.length === 0) slots.delete(slot)
     else slots.set(slot, all)
-    versions[Math.floor(slot / GROUP_SLOTS)] = ++changes
+    raiseVersion(slot)
   }
   function* within(first = 0, end = SLOTS): Generator<Partition> {
     if (end - first < slots.size) for (let slot = first; slot < end; slot++) yield* slots.get(slot) ?? []
@@ -170,7 +173,7 @@ export function createPartitions(): ArchivePartitions {
       const stored = await readClasses(table, damaged)
       const partitions = await readPartitions(table, stored, damaged)
       classes = stored
-      for (const slot of slots.keys()) versions[Math.floor(slot / GROUP_SLOTS)] = ++changes
+      for (const slot of slots.keys()) raiseVersion(slot)
       slots.clear()
       counts.clear()
       for (const partition of partitions) set(partition)

@@ -222,9 +222,8 @@ export function claimsToAbandon(
 ): { tombstones: TreeClaims; remaining: readonly LoggedRoot[]; isFinished: boolean; isDeferred: boolean } {
   // A fork's roots are retained until it is resolved. A pin that has only adopted claims needs none that a
   // failed update has made for its root, and its removal would not end them.
-  const retained = [best, ...forks]
-    .filter((record) => forks.length > 0 || adoptedUploads(record, claimer.id).hasOwnClaims)
-    .flatMap((record) => retainedTrees(record, claimer))
+  const needsClaims = forks.length > 0 || adoptedUploads(best, claimer.id).hasOwnClaims
+  const retained = needsClaims ? [best, ...forks].flatMap((record) => retainedTrees(record, claimer)) : []
   const committedSequence = claimSequence(best)
   const dropped = delegates && claimer.shared && retained.length > 0 ? claimsToEnd(claimer, best, false) : []
   const delegated = dropped.flatMap(({ roots }) => roots)
