@@ -6,7 +6,9 @@ import { isolated } from './bench/network.ts'
 import { ensureBundle } from './cli-bundle.mjs'
 
 const BENCHMARKS: Readonly<Record<string, string>> = {
-  compare: 'Cairn beside Garage, MinIO, SeaweedFS and Kubo [--rounds N] [--only NAMES] [--json] [--docs]',
+  compare: 'S3 beside Garage, MinIO and SeaweedFS [--rounds N] [--only NAMES] [--json] [--docs]',
+  features:
+    'every interface beside its peer [--only NAMES] [--inputs NAMES] [--nodes 1,5] [--scale X] [--docs]',
   s3: 'by size, beside MinIO [--kib 4,64] [--seconds S] [--rounds N] [--only NAME] [--uncompressed] [--docs]',
   sites:
     'over slow links, beside Garage [--rows NAMES] [--only NAMES] [--scale X] [--rtt MS] [--loss PERCENT]',
@@ -30,7 +32,7 @@ const BENCHMARKS: Readonly<Record<string, string>> = {
   churn: 'copies made when nodes come and go, beside the optimum, simulated [--nodes N] [--drawn]'
 }
 
-const ISOLATED = ['compare', 's3', 'sites', 'soak', 'backup', 'mark', 'pins']
+const ISOLATED = ['compare', 'features', 's3', 'sites', 'soak', 'backup', 'mark', 'pins']
 
 const input = process.argv.slice(2)
 const overall = input[0] === undefined || (input[0].startsWith('-') && input[0] !== '--help')

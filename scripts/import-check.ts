@@ -267,7 +267,7 @@ for (const [name, system] of Object.entries({ minio, garage })) {
   const directory = await mkdtemp(join(tmpdir(), 'cairn-import-'))
   const [servers, nodes] = [createDaemons(directory), createDaemons(directory)]
   try {
-    const source = (await system.startS3?.(directory, servers)) as Endpoint
+    const source = await system.startS3(directory, servers)
     await check(source, system === minio, directory, nodes)
     console.log(`ok: ${system.name} ${await system.version()}`)
   } finally {

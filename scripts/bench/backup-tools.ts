@@ -1,6 +1,6 @@
 /** The programs of the backup benchmark behind one interface, and the measurement of one step. */
 import { readdir, readFile, stat } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { ifExists } from '@cairn/blocks/node'
 import { type BackupResults, record } from './backup-report.ts'
 import { createDaemons, type Daemons, run } from './daemons.ts'
@@ -43,10 +43,16 @@ export interface CairnSetup {
 
 /** @param folder exists, and is empty */
 export async function openCairn(folder: string, setup: CairnSetup): Promise<Tool> {
-  const { program, backupFlags, restoreFlags = [] } = setup
   const [home, daemons] = [join(folder, 'home'), createDaemons(folder)]
-  await startNode(home, daemons, ['--replicas', '1'], {}, program)
-  const cairn = (...args: string[]) => timed(folder, [process.execPath, program, '--home', home, ...args])
+  await startNode(home, daemons, ['--replicas', '1'], {}, setup.program)
+  return cairnTool(home, daemons, setup)
+}
+
+/** @param home of a running node */
+export function cairnTool(home: string, daemons: Daemons, setup: CairnSetup): Tool {
+  const { program, backupFlags, restoreFlags = [] } = setup
+  const cairn = (...args: string[]) =>
+    timed(dirname(home), [process.execPath, program, '--home', home, ...args])
   return {
     store: join(home, 'store'),
     daemons,

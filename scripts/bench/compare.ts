@@ -1,5 +1,5 @@
 /**
- * The headline benchmark: Cairn beside every other installed system, in interleaved rounds of one run. Prints
+ * The headline benchmark: Cairn beside every installed S3 server, in interleaved rounds of one run. Prints
  * its tables; `--docs` writes them into the benchmarks page and the README instead.
  */
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
@@ -9,21 +9,16 @@ import { createDaemons, until } from './daemons.ts'
 import { flagsOf } from './flags.ts'
 import { largePuts } from './large-puts.ts'
 import { isIsolated } from './network.ts'
-import { pageSectionsOf, type Results, readmeSectionsOf, type Sample } from './report.ts'
+import { pageSectionsOf, type Results, readmeSectionsOf } from './report.ts'
 import { type Endpoint, send } from './s3-client.ts'
 import { BENCHMARKS_PAGE, README, writeSections } from './sections.ts'
 import { cairn } from './systems/cairn.ts'
 import { garage } from './systems/garage.ts'
-import { kubo } from './systems/kubo.ts'
 import { minio } from './systems/minio.ts'
 import { seaweedfs } from './systems/seaweedfs.ts'
-import { cliRound, type Figure, type Round, s3Round } from './workloads.ts'
+import { s3Round } from './workloads.ts'
 
-interface Contender extends Pick<Sample, 'system' | 'through'> {
-  measure(round: Round): AsyncIterable<Figure>
-}
-
-const SYSTEMS = [cairn, garage, minio, seaweedfs, kubo]
+const SYSTEMS = [cairn, garage, minio, seaweedfs]
 /** The discarded first round runs small-object workloads this much longer, to warm the JIT compiler. */
 const WARM_UP_FACTOR = 3
 
@@ -31,7 +26,6 @@ const flags = flagsOf({
   rounds: 3,
   seconds: 4,
   mib: 128,
-  files: 1_000,
   only: undefined,
   json: false,
   docs: false
@@ -48,18 +42,18 @@ const daemons = createDaemons(scratch)
 /** Cairn's S3 nodes are a group of their own, so that their CPU time can be told apart. */
 const own = createDaemons(scratch)
 const idle = async () => void (await Promise.all([daemons.idle(), own.idle()]))
-let ownEndpoint: Endpoint | undefined
 try {
-  const contenders = await startAll()
+  const endpoints = await startAll()
   for (let i = 0; i <= rounds; i++) {
     const warmUp = { seconds: seconds * WARM_UP_FACTOR, idle: async () => {} }
-    const round = { ...flags, scratch, idle, ...(i === 0 ? warmUp : {}) }
-    for (const { system, through, measure } of contenders) {
-      console.error(`${i === 0 ? 'warm-up' : `round ${i} of ${rounds}`}: ${system}, ${through}`)
-      for await (const figure of measure(round))
-        if (i > 0) results.samples.push({ system, through, ...figure })
+    const round = { ...flags, idle, ...(i === 0 ? warmUp : {}) }
+    for (const [system, endpoint] of endpoints) {
+      console.error(`${i === 0 ? 'warm-up' : `round ${i} of ${rounds}`}: ${system}`)
+      for await (const figure of s3Round(endpoint, round))
+        if (i > 0) results.samples.push({ system, ...figure })
     }
   }
+  const ownEndpoint = endpoints.get(cairn.name)
   if (ownEndpoint !== undefined)
     for await (const row of largePuts(ownEndpoint, own, { ...flags, scratch })) results.largePuts.push(row)
 } catch (error) {
@@ -77,9 +71,10 @@ if (flags.docs) {
 if (flags.json) console.log(JSON.stringify(results))
 else if (!flags.docs) console.log(Object.values(pageSectionsOf(results)).join('\n\n'))
 
-async function startAll(): Promise<Contender[]> {
-  const contenders: Contender[] = []
-  for (const { name, acknowledgement, version, startS3, startCli } of SYSTEMS) {
+/** By the name of the system. */
+async function startAll(): Promise<Map<string, Endpoint>> {
+  const endpoints = new Map<string, Endpoint>()
+  for (const { name, acknowledgement, version, startS3 } of SYSTEMS) {
     if (chosen?.includes(name.toLowerCase()) === false) continue
     try {
       results.systems.push({ name, acknowledgement, version: await version() })
@@ -91,16 +86,9 @@ async function startAll(): Promise<Contender[]> {
     console.error(`starting ${name}`)
     const directory = join(scratch, name)
     await mkdir(directory)
-    if (startS3 !== undefined) {
-      const endpoint = await startS3(directory, name === cairn.name ? own : daemons)
-      if (name === cairn.name) ownEndpoint = endpoint
-      await until(`${name} accepts objects`, () => send(endpoint, 'PUT', 'first', Buffer.alloc(4_096)))
-      contenders.push({ system: name, through: 's3', measure: (round) => s3Round(endpoint, round) })
-    }
-    if (startCli !== undefined) {
-      const cli = await startCli(join(directory, 'single'), daemons)
-      contenders.push({ system: name, through: 'cli', measure: (round) => cliRound(cli, round) })
-    }
+    const endpoint = await startS3(directory, name === cairn.name ? own : daemons)
+    await until(`${name} accepts objects`, () => send(endpoint, 'PUT', 'first', Buffer.alloc(4_096)))
+    endpoints.set(name, endpoint)
   }
-  return contenders
+  return endpoints
 }

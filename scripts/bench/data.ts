@@ -36,8 +36,12 @@ export function fillWithData(buffer: Buffer, kinds = KINDS): Buffer {
     const from = Math.floor(Math.random() * (sample.length - length))
     sample.copy(buffer, at, from, from + length)
   }
-  const stamp = randomBytes(16)
-  for (let at = 0; at < buffer.length; at += UNIQUE_BYTES) stamp.copy(buffer, at)
+  return stamp(buffer, randomBytes(16))
+}
+
+/** Overwrites the start of every piece that a server might otherwise deduplicate. */
+export function stamp(buffer: Buffer, unique: Buffer): Buffer {
+  for (let at = 0; at < buffer.length; at += UNIQUE_BYTES) unique.copy(buffer, at)
   return buffer
 }
 

@@ -1,8 +1,7 @@
 /** Benchmark input: files on disk. */
 import { randomFillSync } from 'node:crypto'
-import { mkdir, open, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { fillWithData, MIB } from './data.ts'
+import { open } from 'node:fs/promises'
+import { MIB } from './data.ts'
 
 export { MIB }
 
@@ -14,11 +13,4 @@ export async function writeRandom(path: string, mib: number): Promise<void> {
   } finally {
     await file.close()
   }
-}
-
-/** Creates a directory of `count` files of 4 KiB. */
-export async function writeSmall(path: string, count: number): Promise<void> {
-  await mkdir(path)
-  const bytes = Buffer.alloc(4_096)
-  for (let i = 0; i < count; i++) await writeFile(join(path, `${i}`), fillWithData(bytes))
 }

@@ -328,7 +328,7 @@ const sampling = setInterval(async () => {
   if (!bulk) peakDisk = Math.max(peakDisk, await diskBytes())
 }, WINDOW_MS)
 try {
-  const endpoint = (await cairn.startS3?.(directory, daemons)) as Endpoint
+  const endpoint = await cairn.startS3(directory, daemons)
   if (!existsSync(filledPath)) await measureWrites(endpoint)
   if (single) await measureOneDeletion(endpoint)
   if (!keep) await measureDeletion(endpoint)

@@ -6,7 +6,6 @@ import type { Figure } from './workloads.ts'
 
 export interface Sample extends Figure {
   system: string
-  through: 's3' | 'cli'
 }
 
 export interface Results {
@@ -26,8 +25,7 @@ const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
 const number = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
 
 /** Medians, the best of each row in bold; with `ranges` also the lowest and highest value. */
-function tableOf(results: Results, through: Sample['through'], ranges: boolean): string {
-  const samples = results.samples.filter((sample) => sample.through === through)
+function tableOf({ samples }: Results, ranges: boolean): string {
   const systems = [...new Set(samples.map(({ system }) => system))]
   const rows = [...Map.groupBy(samples, ({ workload }) => workload)].map(([workload, all]) => {
     const { unit } = all[0] as Sample
@@ -58,7 +56,7 @@ export function readmeSectionsOf(results: Results): Sections {
     `(${results.machine}). ` +
     'Garage and SeaweedFS do not sync by default; Cairn and MinIO do. ' +
     '[Method and ranges](docs/reference/benchmarks.md).'
-  return { benchmark: `${tableOf(results, 's3', false)}\n\n${caption}` }
+  return { benchmark: `${tableOf(results, false)}\n\n${caption}` }
 }
 
 export function pageSectionsOf(results: Results): Sections {
@@ -68,13 +66,12 @@ export function pageSectionsOf(results: Results): Sections {
     run:
       `Machine: ${machine}. Each cell is the median of ${rounds} rounds. ` +
       `A round runs each small-object workload for ${seconds} s.${absent}`,
-    s3: tableOf(results, 's3', true),
+    s3: tableOf(results, true),
     'large puts': [
       row(['data', ...LARGE_PUT_COLUMNS]),
       row(['---', ...LARGE_PUT_COLUMNS.map(() => '---:')]),
       ...results.largePuts.map(largePutRow)
     ].join('\n'),
-    cli: tableOf(results, 'cli', true),
     systems: [
       row(['system', 'version', 'deployment and guarantee']),
       row(['---', '---', '---']),

@@ -3,15 +3,12 @@
  * An SDK or rclone uses more CPU per request than the servers do, which would hide their differences.
  */
 import { createHmac, hash } from 'node:crypto'
-import { once } from 'node:events'
-import { Agent, type IncomingMessage, request } from 'node:http'
+import type { IncomingMessage } from 'node:http'
+import { exchange } from './http-client.ts'
 
 export const REGION = 'us-east-1'
 export const BUCKET = 'bench'
 const PAYLOAD = 'UNSIGNED-PAYLOAD'
-const TIMEOUT_MS = 120_000
-/** Shorter than any server's idle timeout, so that no request meets a closing connection. */
-const IDLE_MS = 2_000
 
 export interface Endpoint {
   url: string
@@ -19,19 +16,21 @@ export interface Endpoint {
   secret: string
 }
 
-const agent = new Agent({ keepAlive: true, timeout: IDLE_MS })
-
-/** Returns the length of the response. The empty key is the bucket. @throws Error unless it is a success */
-export async function send(endpoint: Endpoint, method: string, key: string, body?: Buffer): Promise<number> {
+/** The empty key is the bucket. @throws Error unless the response is a success */
+export function open(
+  endpoint: Endpoint,
+  method: string,
+  key: string,
+  body?: Buffer
+): Promise<IncomingMessage> {
   const url = new URL(key === '' ? `/${BUCKET}` : `/${BUCKET}/${key}`, endpoint.url)
-  const headers = { ...sign(endpoint, method, url), 'content-length': body?.length ?? 0 }
-  const sent = request(url, { method, headers, agent, timeout: TIMEOUT_MS }).end(body)
-  sent.once('timeout', () => sent.destroy(new Error(`${method} ${url}: no response`)))
-  const [response] = (await once(sent, 'response')) as [IncomingMessage]
-  if (response.statusCode !== 200 && response.statusCode !== 204)
-    throw new Error(`${method} ${url}: ${response.statusCode} ${(await response.toArray()).join('')}`)
+  return exchange(url, { method, headers: sign(endpoint, method, url), body })
+}
+
+/** Like `open`, but returns only the length of the response. */
+export async function send(endpoint: Endpoint, method: string, key: string, body?: Buffer): Promise<number> {
   let bytes = 0
-  for await (const chunk of response) bytes += chunk.length
+  for await (const chunk of await open(endpoint, method, key, body)) bytes += chunk.length
   return bytes
 }
 

@@ -107,7 +107,6 @@ try {
 }
 
 async function start({ name, startS3 }: System): Promise<Contender> {
-  if (startS3 === undefined) throw new RangeError(`${name} has no S3 driver`)
   const directory = join(scratch, name)
   await mkdir(directory)
   const daemons = createDaemons(directory)

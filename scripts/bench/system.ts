@@ -9,9 +9,7 @@ export interface System {
   /** @throws Error with the code ENOENT if the system is not installed */
   version(): Promise<string>
   /** Starts three nodes with an empty bucket. */
-  startS3?(directory: string, daemons: Daemons): Promise<Endpoint>
-  /** Starts one node. */
-  startCli?(directory: string, daemons: Daemons): Promise<Cli>
+  startS3(directory: string, daemons: Daemons): Promise<Endpoint>
 }
 
 /** A machine on which a server or client runs. */
@@ -19,12 +17,6 @@ export interface Host {
   address: string
   /** The command that runs a program there. */
   command(program: string, args: readonly string[]): [string, readonly string[]]
-}
-
-export interface Cli {
-  /** Stores a file or a directory, and returns its CID. */
-  add(path: string): Promise<string>
-  get(cid: string, output: string): Promise<unknown>
 }
 
 /** The first dotted version number in a program's output. */

@@ -1,30 +1,23 @@
 /** The workloads of the comparison. Each call is one round against one system, with new mixed data. */
 import { randomUUID } from 'node:crypto'
-import { rm, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
-import { run } from './daemons.ts'
 import { fillWithData, MIB } from './data.ts'
-import { writeSmall } from './inputs.ts'
 import { type Endpoint, send } from './s3-client.ts'
 import { median } from './statistics.ts'
-import type { Cli } from './system.ts'
 
 const SMALL_BYTES = 4_096
 const CLIENTS = 32
 
 export interface Figure {
   workload: string
-  unit: 'ms' | 's' | 'op/s' | 'MB/s'
+  unit: 'ms' | 'op/s' | 'MB/s'
   value: number
 }
 
 export interface Round {
-  /** Size of the large object or file. */
+  /** Size of the large object. */
   mib: number
-  files: number
   /** Duration of each small-object workload. */
   seconds: number
-  scratch: string
   /** Waits until all servers are idle. */
   idle(): Promise<void>
 }
@@ -74,26 +67,5 @@ export async function* s3Round(endpoint: Endpoint, { mib, seconds, idle }: Round
     await idle()
     const took = await secondsOf(() => (method === 'PUT' ? put(large) : get(-1, large.length)))
     yield { workload: `${method} ${mib} MiB`, unit: 'MB/s', value: large.length / 1e6 / took }
-  }
-}
-
-export async function* cliRound(cli: Cli, { mib, files, scratch, idle }: Round): AsyncGenerator<Figure> {
-  const [source, copy] = [join(scratch, 'source'), join(scratch, 'copy')]
-  const inputs = {
-    [`one file of ${mib} MiB`]: () => writeFile(source, dataOf(mib * MIB)),
-    [`${files} files of 4 KiB`]: () => writeSmall(source, files)
-  }
-  for (const [input, write] of Object.entries(inputs)) {
-    await write()
-    await idle()
-    let cid = ''
-    const add = async (): Promise<void> => {
-      cid = await cli.add(source)
-    }
-    yield { workload: `add ${input}`, unit: 's', value: await secondsOf(add) }
-    await idle()
-    yield { workload: `get ${input}`, unit: 's', value: await secondsOf(() => cli.get(cid, copy)) }
-    await run('diff', ['--recursive', '--brief', source, copy])
-    for (const path of [source, copy]) await rm(path, { recursive: true })
   }
 }

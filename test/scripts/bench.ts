@@ -1,5 +1,5 @@
 /** The tables of the benchmarks report what was measured. A release also runs the headline benchmark. */
-// limit: 120 s
+// limit: 300 s
 // campaign
 // beside others
 import { execFile } from 'node:child_process'
@@ -17,6 +17,8 @@ import {
   SOURCES_TITLE,
   tablesOf
 } from '../../scripts/bench/backup-report.ts'
+import { FEATURES } from '../../scripts/bench/features/catalogue.ts'
+import { tableOf } from '../../scripts/bench/features/table.ts'
 import { pageSectionsOf, type Results, readmeSectionsOf, type Sample } from '../../scripts/bench/report.ts'
 import { BENCHMARKS_PAGE, README, withSections } from '../../scripts/bench/sections.ts'
 import { sampleOf } from '../support/campaign.ts'
@@ -27,31 +29,45 @@ const bench = suite('npm run bench')
 
 if (sampleOf(false, true))
   bench('every workload runs against Cairn', async () => {
-    const small = [
-      '--only',
-      'cairn',
-      '--rounds',
-      '1',
-      '--seconds',
-      '0.1',
-      '--mib',
-      '2',
-      '--files',
-      '5',
-      '--json'
-    ]
+    const small = ['--only', 'cairn', '--rounds', '1', '--seconds', '0.1', '--mib', '2', '--json']
     const { stdout } = await promisify(execFile)(process.execPath, [...process.execArgv, BENCH, ...small])
     const { samples, largePuts } = JSON.parse(stdout) as Results
-    assert.is(new Set(samples.map(({ workload }) => workload)).size, 10)
+    assert.is(new Set(samples.map(({ workload }) => workload)).size, 6)
     assert.ok(samples.every(({ value }) => value > 0))
     assert.is(largePuts.map(({ data }) => data).join(), 'mix,text,executable,database,media,random')
     for (const { floor } of largePuts)
       assert.ok(floor.hashing > 0 && floor.encryption > 0 && floor['I/O'] > 0)
   })
 
+if (sampleOf(false, true))
+  bench('every feature stores and reads an input', async () => {
+    const small = 'features --no-peers --nodes 1 --scale 0.005 --inputs archive'.split(' ')
+    // A backup would first wait until its files are old.
+    const only = [
+      '--only',
+      Object.keys(FEATURES)
+        .filter((name) => name !== 'backup')
+        .join()
+    ]
+    const args = [...process.execArgv, BENCH, ...small, ...only]
+    const { stdout } = await promisify(execFile)(process.execPath, args)
+    assert.is(stdout.match(/\| (get|download) \| 200 MiB, compressible \| \d/g)?.length, 8, stdout)
+  })
+
+bench('the table of features has ratios only where a peer was measured', () => {
+  const row = ['CLI', 'put', 'tree'] as const
+  const table = tableOf([
+    ...[10, 90, 30].map((ms) => ({ row, nodes: 1, column: 'plain', system: 'Cairn', ms }) as const),
+    { row, nodes: 1, column: 'encrypted', system: 'Cairn', ms: 10 },
+    { row, nodes: 1, column: 'peer', system: 'Kubo', ms: 20 },
+    { row, nodes: 5, column: 'plain', system: 'Cairn', ms: 1_234 }
+  ])
+  assert.is(table.split('\n').at(-1), '| CLI | put | tree | 30 | 10 | Kubo 20 | 1.5; 0.5 | 1,230 |  |  |  |')
+})
+
 bench('tables show medians and ranges, and mark the best system of each row', () => {
   const of = (system: string, unit: Sample['unit'], ...values: number[]): Sample[] =>
-    values.map((value) => ({ system, through: 's3', workload: `in ${unit}`, unit, value }))
+    values.map((value) => ({ system, workload: `in ${unit}`, unit, value }))
   const samples = (['ms', 'op/s'] as const).flatMap((unit) => [
     ...of('A', unit, 9, 1, 2),
     ...of('B', unit, 3)

@@ -34,9 +34,25 @@ export async function startNode(
   })
 }
 
-async function startS3(directory: string, daemons: Daemons, nodes = 3, program?: string): Promise<Endpoint> {
+export interface NetworkSetup {
+  nodes?: number
+  /** The entry point of the CLI. */
+  program?: string
+  /** Whether the endpoint's key opens encrypted buckets. */
+  hasPrivateKey?: boolean
+  /** Further ones for the first node. */
+  flags?: readonly string[]
+}
+
+/** Starts nodes in the folders `0`, `1` and so on. The first serves S3, and has an empty bucket. */
+export async function startNetwork(
+  directory: string,
+  daemons: Daemons,
+  { nodes = 3, program, hasPrivateKey = false, flags = [] }: NetworkSetup = {}
+): Promise<Endpoint> {
   const [port] = await freePorts(1)
-  const first = await startNode(join(directory, '0'), daemons, ['--s3', '--s3-port', `${port}`], {}, program)
+  const own = ['--s3', '--s3-port', `${port}`, ...(nodes === 1 ? ['--replicas', '1'] : [])]
+  const first = await startNode(join(directory, '0'), daemons, [...own, ...flags], {}, program)
   const env = { CAIRN_JOIN: await first.invite() }
   const homes = Array.from({ length: nodes - 1 }, (_, i) => join(directory, `${i + 1}`))
   await Promise.all(homes.map((home) => startNode(home, daemons, [], env, program)))
@@ -45,6 +61,7 @@ async function startS3(directory: string, daemons: Daemons, nodes = 3, program?:
     if (key === undefined || (await first.status()).alive < nodes) throw new Error('not yet')
     return { url: `http://127.0.0.1:${port}`, id: key.id, secret: key.secret }
   })
+  if (hasPrivateKey) await cli('--home', join(directory, '0'), 's3', 'keys', 'make-private', endpoint.id)
   await until('Cairn creates a bucket', () => send(endpoint, 'PUT', ''))
   return endpoint
 }
@@ -52,24 +69,17 @@ async function startS3(directory: string, daemons: Daemons, nodes = 3, program?:
 export const cairn: System = {
   name: 'Cairn',
   acknowledgement:
-    'Three replicas (one in the CLI rows). The data is synced on every online replica, and the name on a ' +
+    'Three replicas. The data is synced on every online replica, and the name on a ' +
     'majority. Reads are verified against the content hash.',
   version: async () => versionIn(await cli('--version')),
-  startS3,
-  async startCli(home, daemons) {
-    await startNode(home, daemons, ['--replicas', '1'])
-    return {
-      add: async (path) => (await cli('--home', home, 'put', path)).split(' ')[0] as string,
-      get: (cid, output) => cli('--home', home, 'get', cid, '-o', output)
-    }
-  }
+  startS3: startNetwork
 }
 
 export const uncompressed: System = {
   ...cairn,
   name: 'uncompressed',
   async startS3(directory, daemons) {
-    const endpoint = await startS3(directory, daemons)
+    const endpoint = await startNetwork(directory, daemons)
     await cli('--home', join(directory, '0'), 'network', 'set', 'compression', 'off')
     return endpoint
   }
@@ -79,7 +89,7 @@ export function cairnOn(nodes: number): System {
   return {
     ...cairn,
     name: `${nodes} nodes`,
-    startS3: (directory, daemons) => startS3(directory, daemons, nodes)
+    startS3: (directory, daemons) => startNetwork(directory, daemons, { nodes })
   }
 }
 
@@ -88,6 +98,6 @@ export function earlierCairn(program: string): System {
   return {
     ...cairn,
     name: 'earlier',
-    startS3: (directory, daemons) => startS3(directory, daemons, 3, program)
+    startS3: (directory, daemons) => startNetwork(directory, daemons, { program })
   }
 }

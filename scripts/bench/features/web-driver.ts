@@ -1,0 +1,54 @@
+/** An upload and a download in the web UI, each from the click to its end. A folder comes as a zip file. */
+import { join } from 'node:path'
+import { chromium, type Page } from 'playwright-core'
+import { browserHere } from '../../../test/support/browser.ts'
+import { button, choose, goTo, link } from '../../../test/support/web-ui.ts'
+import { run } from '../daemons.ts'
+import { compareWith } from './drivers.ts'
+import type { Driver, Trial } from './trial.ts'
+
+const STEP_TIMEOUT_MS = 600_000
+
+/** @param signInUrl returns a new one */
+export function webDriver(signInUrl: () => Promise<string>): Driver {
+  return async (trial) => {
+    const executablePath = browserHere()
+    if (executablePath === undefined) throw new Error('the rows of the web UI need Chromium')
+    const browser = await chromium.launch({ executablePath, downloadsPath: trial.folder })
+    try {
+      const page = await browser.newPage()
+      page.setDefaultTimeout(STEP_TIMEOUT_MS)
+      await page.goto(await signInUrl())
+      await goTo(page, 'Files')
+      await upload(page, trial)
+      await download(page, trial)
+    } finally {
+      await browser.close()
+    }
+  }
+}
+
+async function upload(page: Page, { input, time }: Trial): Promise<void> {
+  const [chooser] = await Promise.all([
+    page.waitForEvent('filechooser'),
+    input.files.size > 1 ? choose(page, 'Upload a folder') : button(page, 'Upload').click()
+  ])
+  await time('upload', async () => {
+    await chooser.setFiles(input.path)
+    await link(page, input.name).waitFor()
+  })
+}
+
+async function download(page: Page, { input, folder, time }: Trial): Promise<void> {
+  const isFolder = input.files.size > 1
+  const path = await time('download', async () => {
+    const [saved] = await Promise.all([
+      page.waitForEvent('download'),
+      choose(page, isFolder ? 'Download as zip' : 'Download', input.name)
+    ])
+    return await saved.path()
+  })
+  const unpacked = join(folder, 'unpacked')
+  if (isFolder) await run('unzip', ['-q', path, '-d', unpacked])
+  await compareWith(input, isFolder ? unpacked : path)
+}
