@@ -1,6 +1,7 @@
 /** The states with which a recovery may continue a name, by docs/operate/disaster-recovery.md. */
 import type { Ref } from '@cairn/client'
-import type { Content } from '../oracle/census.ts'
+import { type Content, takeCensus } from '../oracle/census.ts'
+import type { Entry } from '../oracle/ledger.ts'
 import type { Host } from '../scenario/host.ts'
 import { rowsOf } from './json-rows.ts'
 import type { Run } from './run.ts'
@@ -42,9 +43,16 @@ export async function isUnknownToSmallSide(run: Run, host: Host, name: string): 
  * be a state of the losing side, which is newer than what the name had.
  */
 export function allowNewestBackup(run: Run, recoveryOutput: string): void {
-  const newest = run.oracle.ledger.owed.findLast(
-    ({ type, name, owner }) => type === 'backup state' && name === BACKUP && owner === undefined
-  )
-  if (newest !== undefined && recoveryOutput.includes(`set back to ${newest.title}\n`))
-    allowRead(run, BACKUP, newest.label, newest.content)
+  const census = takeCensus(run.sim.hosts)
+  const hasRoot = (content: Content): boolean => {
+    const [root] = census.blocksOf(content)
+    return root !== undefined && census.storesWith(root).length > 0
+  }
+  const survives = ({ type, name, owner, content }: Entry): boolean =>
+    type === 'backup state' && name === BACKUP && owner === undefined && hasRoot(content)
+  // A state that is not owed, as after the end of a lease, may or may not still be listed.
+  const { owed, entries } = run.oracle.ledger
+  for (const newest of new Set([owed.findLast(survives), entries.findLast(survives)]))
+    if (newest !== undefined && recoveryOutput.includes(`set back to ${newest.title}\n`))
+      allowRead(run, BACKUP, newest.label, newest.content)
 }
