@@ -1,6 +1,6 @@
 // limit: 300 s
 // beside others
-/** Names and pins whose first record is proposed but not committed, because a voter's disk is full. */
+/** Names and pins whose first record is proposed but not committed, because of a full disk or a crash. */
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
@@ -10,6 +10,8 @@ import { DAY, SECOND, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 const FLAGS = '--capacity 64MiB'
+/** Less than a simulated sync takes. */
+const CUT_STEP_MS = 2
 const NO_QUORUM = { exit: 11, prints: /no quorum/ }
 
 async function formPair(sim: Simulation) {
@@ -63,6 +65,36 @@ creations('a name that a read has not found stays absent, and its blocks are fre
     for (const host of [a, b]) await host.cairn('gc --now')
     assert.is(takeCensus([a, b]).copiesOf({ files }), 0)
     await a.cairn('put /photos --name photos')
+  })
+)
+
+creations('a power cut at any moment of a new pin leaves no claims without a pin', () =>
+  simulate(SEED, async (sim) => {
+    const host = sim.host('a')
+    await formNetwork(sim, [[host, `${FLAGS} --replicas 1`]])
+    const files = randomFiles(sim, 'photo', 2, 2_000)
+    host.writeFiles('/photos', files)
+    await host.cairn('put /photos --name photos')
+    let exit = -1
+    for (let afterMs = 0; exit !== 0; afterMs += CUT_STEP_MS) {
+      const cut = sim.world.scheduler.sleep(afterMs).then(() => host.cutPower())
+      ;({ exit } = await host.cairn(`pin add photos --title after-${afterMs}`, { exit: 'any' }))
+      await cut
+      await host.start('start')
+    }
+    await sim.sleep(30 * SECOND)
+    const { root } = JSON.parse((await host.cairn('ref get photos --json')).stdout)
+    await host.cairn('rm photos --permanent')
+    const collectAfterDays = async (): Promise<number> => {
+      sim.jump(2 * DAY)
+      await sim.sleep(30 * SECOND)
+      await host.cairn('gc --now')
+      return takeCensus([host]).copiesOf({ files })
+    }
+    assert.is(await collectAfterDays(), 1, 'the last pin was acknowledged')
+    await host.cairn('fsck')
+    await host.cairn(`pin rm ${root} --all --permanent`)
+    assert.is(await collectAfterDays(), 0)
   })
 )
 

@@ -104,6 +104,7 @@ export function createUploads(
   const home = shell.home.path
   const shared = openSharedJournal(home, (text) => shell.log('warn', text))
   const journal = openUploadJournal(home, shared, {
+    idOf: ({ upload, startedAt }) => idOf(shell, upload, startedAt),
     async end(upload, keys, { startedAt, replicas, graceful = false }) {
       const id = idOf(shell, upload, startedAt)
       const claim = { ...claimOf(shell, id), sequence: UPLOAD_TOMBSTONE_SEQUENCE, live: false }
@@ -111,10 +112,12 @@ export function createUploads(
     },
     async adoptedAmong(uploads) {
       const ids = await findAdopted(uploads.map(({ upload, startedAt }) => idOf(shell, upload, startedAt)))
-      const adopted =
-        ids && uploads.filter(({ upload, startedAt }) => ids.has(idOf(shell, upload, startedAt)))
-      for (const { upload } of adopted ?? [])
-        shell.log('info', `the blocks of upload ${upload} stay, because a pin relies on them`)
+      if (ids === undefined) return undefined
+      const adopted = uploads.filter(({ upload, startedAt }) => ids.has(idOf(shell, upload, startedAt)))
+      for (const one of uploads) {
+        const fate = adopted.includes(one) ? 'stay, because a pin' : 'are released, because no pin'
+        shell.log('info', `the blocks of upload ${one.upload} ${fate} relies on them`)
+      }
       return adopted
     }
   })
@@ -124,10 +127,8 @@ export function createUploads(
   return {
     crowded,
     journal: shared,
-    async adopt(upload) {
-      const startedAt = await journal.adopt(upload)
-      return startedAt === undefined ? undefined : idOf(shell, upload, startedAt)
-    },
+    adopt: journal.adopt,
+    confirm: journal.confirm,
     finish: journal.finish,
     refuse: journal.refuse,
     hasRefused: journal.hasRefused,

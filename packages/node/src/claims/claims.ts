@@ -1,5 +1,6 @@
 /** Entry point of the claims subsystem: creates its parts, and routes each call to its stage. */
 import {
+  adoptedUploads,
   bestRef,
   createLru,
   knownEntry,
@@ -102,6 +103,8 @@ export function createNodeClaims(shell: ClaimsComponents): NodeClaims {
       if (isRemovalOfSibling(shell, record)) claimedRoots.setDue(record.id)
       fallbacks.observe(record)
       background(shell, uploads.creations.observe(record))
+      const adopted = adoptedUploads(record, shell.claimer.id)
+      background(shell, shell.uploads.confirm([...adopted.uploads, ...adopted.past]))
     },
     perform(action) {
       background(shell, action.type === 'collect-ref' ? collect(state, action) : protectForks(state, action))

@@ -2,6 +2,7 @@
  * Uploads with claims of their own, each with a journal (`shared-journal.ts`). The claims end when a ref
  * takes over or the upload is abandoned. An open journal of an earlier run may come from a snapshot, so its
  * claims end only after the pins have been checked (`refs/rules/inherited-uploads.ts` in the core).
+ * An adopted upload keeps its journal until its pin is committed, because a crash may lose the proposal.
  * An upload that was refused for the quota keeps its claims for a retry, but gives way to other puts.
  */
 import { setTimeout as wait } from 'node:timers/promises'
@@ -19,16 +20,18 @@ const PAUSE_MS_MAX = 250
 const HEAD_BYTES = 9
 export const OPEN_SUFFIX = '.open'
 const OPEN = /^([0-9a-f]{32})\.open$/
-const FINISHED = /^([0-9a-f]{32})\.(\d+)\.(ending|unchecked|refused|refused-unchecked)$/
+const FINISHED = /^([0-9a-f]{32})\.(\d+)\.(ending|unchecked|adopted|refused|refused-unchecked)$/
 
 export interface UploadJournal {
   /** Records blocks before they are claimed. Returns the upload's start time, which is unique. */
   record(upload: string, keys: readonly BlockKey[], replicas: number): Promise<number>
   /**
-   * Hands an upload's claims over to a pin, so that they no longer end automatically, even if the pin fails.
-   * Returns the start time, or undefined if there are no claims or the upload was ever abandoned.
+   * Hands an upload's claims over to a pin, so that this run does not end them, even if the pin fails.
+   * Returns their id, or undefined if there are no claims or the upload was ever abandoned.
    */
-  adopt(upload: string): Promise<number | undefined>
+  adopt(upload: string): Promise<string | undefined>
+  /** Deletes the journals of the adopted claims with these ids, which a committed record names. */
+  confirm(ids: readonly string[]): Promise<void>
   /** Marks an upload's claims for ending. A later put with the same id starts a new upload. */
   finish(upload: string): Promise<void>
   /**
@@ -60,6 +63,8 @@ interface StartedUpload {
 }
 
 export interface UploadJournalPorts {
+  /** The id of an upload's claims. */
+  idOf(upload: StartedUpload): string
   /** Ends an upload's claims on a batch of blocks. If `graceful`, it waits briefly for all holders. */
   end(
     upload: string,
@@ -71,7 +76,7 @@ export interface UploadJournalPorts {
 }
 
 /** A finished or refused upload is unchecked while a pin may have adopted it. */
-type Stage = 'ending' | 'unchecked' | RefusedStage
+type Stage = 'ending' | 'unchecked' | 'adopted' | RefusedStage
 type RefusedStage = keyof typeof AFTER_REFUSAL
 const AFTER_REFUSAL = { refused: 'ending', 'refused-unchecked': 'unchecked' } as const
 const REFUSED_STAGES = Object.keys(AFTER_REFUSAL) as RefusedStage[]
@@ -93,6 +98,8 @@ export function openUploadJournal(
   const refusals = new Map<string, StartedUpload & { atMs: number }>()
   /** The keys of each refused journal that are still claimed. After a restart, the others are ended again. */
   const unreleased = new Map<string, number>()
+  /** The journals that this run has handed to pins which are not committed yet, by the id of their claims. */
+  const adoptions = new Map<string, string>()
   let last = 0
   /** Serializes the operations of each upload, so that an append never races with a rename. */
   const serial = serialQueueByKey()
@@ -230,9 +237,19 @@ export function openUploadJournal(
         const startedAt = await startOf(upload)
         starts.delete(upload)
         begun.delete(upload)
-        await journal.remove(upload + OPEN_SUFFIX)
-        return startedAt
+        if (startedAt === undefined) return void (await journal.remove(upload + OPEN_SUFFIX))
+        const [id, name] = [ports.idOf({ upload, startedAt }), fileOf({ upload, startedAt }, 'adopted')]
+        adoptions.set(id, name)
+        await journal.rename(upload + OPEN_SUFFIX, name)
+        return id
       }),
+    async confirm(ids) {
+      for (const id of ids) {
+        const name = adoptions.get(id)
+        if (name !== undefined) await journal.remove(name, { isDeferred: true })
+        adoptions.delete(id)
+      }
+    },
     finish: (upload) => serial(upload, () => finish(upload)),
     refuse: (upload) => serial(upload, () => refuse(upload)),
     hasRefused: async () => (await Promise.all(REFUSED_STAGES.map(finishedUploads))).flat().length > 0,
@@ -265,6 +282,11 @@ export function openUploadJournal(
           finished.push(one.upload)
         }
       }
+      for (const one of await finishedUploads('adopted')) {
+        const name = fileOf(one, 'adopted')
+        if (adoptions.has(ports.idOf(one)) || (await journal.idleMs(name)) < idleMs) continue
+        await journal.rename(name, fileOf(one, 'unchecked'))
+      }
       return finished
     },
     async list() {
@@ -272,8 +294,9 @@ export function openUploadJournal(
       const uploads = [...starts].map(([upload, startedAt]) => ({ upload, startedAt }))
       const listed = new Set(starts.keys())
       for (const name of await journal.files()) {
-        const [, upload, ending] = OPEN.exec(name) ?? FINISHED.exec(name) ?? []
-        if (upload === undefined || (ending === undefined && listed.has(upload))) continue
+        const [, upload, ending, stage] = OPEN.exec(name) ?? FINISHED.exec(name) ?? []
+        if (upload === undefined || stage === 'adopted' || (ending === undefined && listed.has(upload)))
+          continue
         const startedAt = ending === undefined ? (await headOf(name))?.startedAt : Number(ending)
         if (startedAt !== undefined) uploads.push({ upload, startedAt })
       }

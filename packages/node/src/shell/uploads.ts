@@ -45,6 +45,8 @@ export interface Uploads {
   ): Promise<Outcome>
   /** Hands an upload's claims over to a pin. Returns their id, or undefined if there are none. */
   adopt(upload: string): Promise<string | undefined>
+  /** Call it with the ids of the claims that a committed pin has adopted. */
+  confirm(ids: readonly string[]): Promise<void>
   /** Finishes an upload, so that `releaseFinished` ends its claims. */
   finish(upload: string): Promise<void>
   /** Closes an upload that does not fit the quota. Its claims stay for a retry, until it is idle. */

@@ -24,6 +24,7 @@ async function withRefusedUpload(use: (journal: UploadJournal, network: Network)
   const run = async (work: (journal: UploadJournal) => Promise<unknown>) => {
     const shared = openSharedJournal(home, assert.unreachable)
     const journal = openUploadJournal(home, shared, {
+      idOf: ({ upload }) => upload,
       end: async (_, keys) => void network.ended.push(...keys),
       adoptedAmong: async (uploads) => ({ unknown: undefined, none: [], adopted: [...uploads] })[network.pins]
     })
