@@ -1,6 +1,6 @@
 /**
- * Uploads that a node has inherited from an earlier run. The commit of a pin deletes the journal of its upload,
- * but a crash may come first, and a snapshot may bring the journal back. So the pins' records decide.
+ * Uploads that a node has inherited from an earlier run. A pin's commit deletes its upload's journal, but a
+ * crash may come first, and a snapshot may bring the journal back. So the pins' records decide.
  *
  * Invariant: the claims of an inherited upload end only if a complete listing has no pin that relies on them.
  */
