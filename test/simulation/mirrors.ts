@@ -169,6 +169,7 @@ mirrors('a copy is a name of the network, which outlives the node that made it',
     await a.cairn('rm rescued')
     await a.cairn('ref get rescued', { exit: 'any', prints: /removed/ })
     await a.cairn('mirror promote photos --name rescued')
+    await others[1]!.cairn('ref get rescued --latest') // `get` alone may not have heard of the commit yet
     await expectFolder(others[1]!, 'rescued', first)
     await untilHealthy(sim, a)
   })
