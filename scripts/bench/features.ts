@@ -61,7 +61,6 @@ function chosenAmong<T>(all: Readonly<Record<string, T>>, names: string | undefi
 interface Round {
   nodes: number
   contenders: readonly Contender[]
-  scratch: string
   isWarmUp: boolean
   idle(): Promise<void>
 }
@@ -73,29 +72,48 @@ async function measureNetwork(nodes: number): Promise<void> {
   try {
     const contenders = await startContenders(scratch, daemons, { nodes, hasPeers: !flags['no-peers'] })
     for (const { version } of contenders) versions.add(version)
-    for (let round = 0; round <= flags.rounds; round++)
-      for (const feature of features)
-        await measureFeature(feature, {
-          nodes,
-          contenders,
-          scratch,
-          isWarmUp: round === 0,
-          idle: daemons.idle
-        })
+    const warmUp = { nodes, contenders, isWarmUp: true, idle: daemons.idle }
+    for (const feature of features)
+      await runTrials(feature, await createInputs(feature, scratch, WARM_UP_SCALE * flags.scale, 1), warmUp)
+    for (let round = 1; round <= flags.rounds; round++)
+      await measureRound(scratch, { ...warmUp, isWarmUp: false })
   } finally {
     await daemons.close()
     rmSync(scratch, { recursive: true }) // many times faster than a promise for each file
   }
 }
 
-async function measureFeature(feature: Feature, round: Round): Promise<void> {
-  const { scratch, isWarmUp } = round
-  const scale = isWarmUp ? WARM_UP_SCALE * flags.scale : flags.scale
+/** The inputs that must be old are written first, and age while the other features are measured. */
+async function measureRound(scratch: string, round: Round): Promise<void> {
+  const inputsOf = (feature: Feature) => createInputs(feature, scratch, flags.scale, TINY_REPEATS)
+  const ageing = new Map<Feature, Input[]>()
+  for (const feature of features)
+    if (feature.needsOldFiles === true) ageing.set(feature, await inputsOf(feature))
+  const settledMs = performance.now() + (await settlingTimeMs())
+  for (const feature of features)
+    if (!ageing.has(feature)) await runTrials(feature, await inputsOf(feature), round)
+  for (const [feature, created] of ageing) {
+    const leftMs = Math.max(0, settledMs - performance.now())
+    if (leftMs > 0) console.error(`waiting ${Math.round(leftMs / 1_000)} s for the files to settle`)
+    await wait(leftMs)
+    await runTrials(feature, created, round)
+  }
+}
+
+async function createInputs(
+  feature: Feature,
+  scratch: string,
+  scale: number,
+  tinyCount: number
+): Promise<Input[]> {
   const created: Input[] = []
   for (const kind of inputs.filter((one) => feature.inputs.includes(one)))
-    for (let i = 0; i < (kind === INPUTS.tiny && !isWarmUp ? TINY_REPEATS : 1); i++)
+    for (let i = 0; i < (kind === INPUTS.tiny ? tinyCount : 1); i++)
       created.push(await createInput(kind, await mkdtemp(join(scratch, 'input-')), scale))
-  if (feature.needsOldFiles === true && !isWarmUp) await wait(await settlingTimeMs())
+  return created
+}
+
+async function runTrials(feature: Feature, created: readonly Input[], round: Round): Promise<void> {
   for (const input of created)
     for (const contender of round.contenders) await runTrial(feature, input, contender, round)
 }
