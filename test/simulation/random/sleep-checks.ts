@@ -132,7 +132,9 @@ function mustPauseRetention(run: Run, [newest, ...older]: ListedState[], warning
   const census = takeCensus(run.sim.hosts)
   const sleepers = sleepersOf(run).map(({ name }) => name)
   const blocks = census.blocksOf({ files: {}, root: inherited.root })
-  return blocks.some((key) => census.storesWith(key).every((name) => sleepers.includes(name)))
+  const areAsleep = (holders: string[]) =>
+    holders.length > 0 && holders.every((name) => sleepers.includes(name))
+  return blocks.map(census.storesWith).some(areAsleep)
 }
 
 /**
