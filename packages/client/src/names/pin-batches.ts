@@ -30,8 +30,9 @@ const ADDED_FIELDS: KnownOptions<OpenedPin & Fields> = { ...LISTED_FIELDS, hide:
 
 export function addAll(pins: Pins, items: Items<PinToAdd>, signal: AbortSignal | undefined): Promise<number> {
   const add = async (item: PinToAdd): Promise<boolean> => {
-    checkOptions('an item of client.pins.addAll', fieldsOf(item), ADDED_FIELDS)
-    const { root, name, hide, replicas, lifetimeMs, mustExist } = fieldsOf(item)
+    const fields = fieldsOf(item)
+    checkOptions('an item of client.pins.addAll', fields, ADDED_FIELDS)
+    const { root, name, hide, replicas, lifetimeMs, mustExist } = fields
     await pins.add(root, { ...omitUndefined({ name, hide, replicas, lifetimeMs, mustExist }), signal })
     return true
   }
@@ -45,9 +46,10 @@ export function removeAll(
 ): Promise<number> {
   const running = new Set<string>()
   const remove = async (item: PinToRemove): Promise<boolean> => {
-    checkOptions('an item of client.pins.rmAll', fieldsOf(item), LISTED_FIELDS)
+    const fields = fieldsOf(item)
+    checkOptions('an item of client.pins.rmAll', fields, LISTED_FIELDS)
     // Without any label, a repeated removal would take the root's only other pin.
-    const { root, name = '' } = fieldsOf(item)
+    const { root, name = '' } = fields
     // Concurrent removals of one pin would both succeed, and count it twice.
     const key = `${root} ${name}`
     if (running.has(key)) return false
