@@ -116,6 +116,36 @@ strangers('a replacement machine that is cut off creates no second name beside t
   })
 )
 
+for (const lost of ['another voter', 'its owner']) {
+  strangers(`a removed name can be created again after the loss of ${lost}, and later of one more`, () =>
+    simulate(SEED, async (sim) => {
+      const [server, ann, bob] = [sim.host('server'), sim.host('ann'), sim.host('bob')]
+      const [cat, dan] = [sim.host('cat'), sim.host('dan')]
+      await formPublicNetwork(
+        sim,
+        [server, ann, bob].map((host) => [host, FLAGS])
+      )
+      const { phrase } = JSON.parse((await ann.cairn('key phrase --json')).stdout)
+      for (const host of [ann, cat]) host.writeFiles('/notes', randomFiles(sim, 'note', 1, 2_000))
+      await ann.cairn('put /notes --name notes')
+      await ann.cairn('rm notes --permanent')
+      const replace = async (old: Host, successor: Host, inviter: Host) => {
+        old.replaceDisk()
+        await join(successor, inviter, FLAGS)
+        await untilSeated(sim, successor)
+      }
+      const owner = lost === 'its owner' ? cat : ann
+      await replace(owner === cat ? ann : bob, cat, server)
+      if (owner === cat) await cat.cairn('key recover', { stdin: phrase })
+      await sim.sleep(REPLACEMENT_MS)
+      await replace(server, dan, cat)
+      await sim.sleep(REPLACEMENT_MS)
+      await owner.cairn('ref get notes --latest', { exit: 4 })
+      await owner.cairn('put /notes --name notes')
+    })
+  )
+}
+
 for (const [among, form] of Object.entries({ strangers: formPublicNetwork, friends: formFriendsNetwork })) {
   strangers(`among ${among}, a name retains its last replicated state while a holder is off for weeks`, () =>
     simulate(SEED, async (sim) => {

@@ -110,7 +110,7 @@ export function isSignedByNode({ friends, table }: FriendsView, owner: PeerId, i
  * vote keeps that duty, so two machines that never meet do not take the names from each other.
  */
 export function maintainsVoters(
-  { table, holders }: FriendsView,
+  { table, holders }: Pick<FriendsView, 'table' | 'holders'>,
   record: Pick<RefRecord, 'owner' | 'name' | 'electorate' | 'metadata'>
 ): boolean {
   const { owner, electorate } = record

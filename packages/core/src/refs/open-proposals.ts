@@ -57,6 +57,6 @@ function isHandover({ owner, electorate }: RefRecord, { best }: RefEntry, self: 
   return electorate.some((peer) => !best.record.electorate.includes(peer))
 }
 
-export function hasQuorumOnline({ voters }: RefRecord, holders: Holders): boolean {
+export function hasQuorumOnline({ voters }: Pick<RefRecord, 'voters'>, holders: Holders): boolean {
   return hasMajorities(voters, (peer) => isPeerOnline(holders, peer))
 }

@@ -107,8 +107,11 @@ function dueWork(refs: Refs, context: RefContext, entry: RefEntry): Work | undef
 }
 
 function mayReconfigure(refs: Refs, holders: Holders, record: RefOutline): boolean {
-  const friends = friendsView(refs, holders)
-  return friends === undefined ? isResponsibleFor(refs, holders, record) : maintainsVoters(friends, record)
+  const view = { table: refs.table, holders }
+  if (refs.friends !== undefined) return maintainsVoters(view, record)
+  if (isResponsibleFor(refs, holders, record)) return true
+  // A sibling finds a lost machine's names by a listing (`siblings.ts`), which omits the removed ones.
+  return record.root === undefined && maintainsVoters(view, record)
 }
 
 /** A registered first record must be finished before its voters are gone, or they would block the name. */
@@ -133,14 +136,19 @@ function isReconfigurationDue(refs: Refs, holders: Holders, record: RefOutline):
   if (id === directory?.id) return false
   if (isStrandedPin(roster, record)) return true
   const friends = friendsView(refs, holders)
-  // The voters of a removed name decide whether it exists. They are not replaced in a public network.
-  if (root === undefined && ((directory ?? friends) === undefined || !isListed(record))) return false
+  // The voters of a removed name decide whether it exists, and whether it can be created again.
+  if (root === undefined && !isListed(record)) return false
   const isPin = recordType(record) === 'pin'
   // There may be thousands of pins. None is reconfigured for a mere restart, or if that would restart its
   // lifetime.
   if (isPin && owner !== table.self && lifetimeMs > 0) return false
   if (facetsOf(record.metadata).soleVoter !== undefined) return false
   if (friends !== undefined) return needsFriendsConfiguration(friends, record)
+  // Removed names accumulate too, so none is reconfigured for a restart, or kept in memory without a quorum.
+  if (root === undefined && directory === undefined) {
+    const hasQuorum = hasQuorumOnline({ voters: [record.electorate] }, holders)
+    return hasQuorum && mayHaveMoreVoters(holders, record, true)
+  }
   // A reconfiguration restarts a lifetime, so such a name gets one only when it has too few voters online.
   return roster === undefined || lifetimeMs > 0 || isPin
     ? mayHaveMoreVoters(holders, record, isPin)
