@@ -1,4 +1,5 @@
 /** The states of one backup. Retention may remove a state only once `--keep-last` newer ones may exist. */
+import { labelOfTitle } from '@cairn/blocks'
 import type { Entry, Ledger, Selector } from './ledger.ts'
 import { describe } from './ledger.ts'
 import { Violation } from './violation.ts'
@@ -30,10 +31,12 @@ export class BackupStates {
   /** Its states in the ledger. */
   readonly includes: Selector = (entry) => entry.type === 'backup state' && this.#isOwn(entry)
 
-  /** A run has reported that it removed this state. */
+  /** A run has reported that it removed this state. It may have got its long title meanwhile. */
   prune(title: string, root: string): void {
     const isPruned = (entry: Entry): boolean =>
-      this.includes(entry) && entry.title === title && entry.content.root === root
+      this.includes(entry) &&
+      labelOfTitle(entry.title ?? '') === labelOfTitle(title) &&
+      entry.content.root === root
     const mayGo = (entry: Entry): boolean => this.#mayExpire(entry) || this.#isRepeated(entry)
     const early = this.#ledger.entries.find((entry) => isPruned(entry) && !mayGo(entry))
     if (early !== undefined)
