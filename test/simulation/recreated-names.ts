@@ -3,11 +3,12 @@
 /**
  * What a name leaves behind when it is removed, expires or becomes encrypted. `everyday-use.ts` draws more.
  */
+import { hash } from 'node:crypto'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
 import type { Host } from './scenario/host.ts'
-import { formNetwork, randomFiles } from './scenario/network.ts'
+import { formNetwork, randomFiles, untilOffline } from './scenario/network.ts'
 import { DAY, MINUTE, type Simulation, simulate } from './scenario/simulate.ts'
 
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
@@ -159,6 +160,23 @@ test(
     await a.cairn('ref set docs docs --keep 3')
     await a.cairn('status docs@1', { exit: 7 })
     assert.is(JSON.parse((await a.cairn('fsck --json', { exit: 'any' })).stdout).missing, 0)
+  })
+)
+
+test(
+  'the collected digests of such a state fail a lookup only while a node is offline',
+  onTwoNodes(async (sim, a, b) => {
+    await a.cairn('put /docs --name docs --keep 0')
+    const old = hash('md5', a.readFiles('/docs').letter0!)
+    a.writeFiles('/docs', randomFiles(sim, 'letter', 3, 20_000))
+    await a.cairn('put /docs --name docs')
+    await collect(sim, 32 * DAY)
+    await a.cairn('ref set docs docs --keep 3')
+    await a.cairn(`find ${hash('md5', a.readFiles('/docs').letter0!)}`, { prints: /letter0/ })
+    await a.cairn(`find ${old}`, { exit: 4 })
+    await b.shutDown()
+    await untilOffline(sim, a, [b])
+    await a.cairn(`find ${old}`, { exit: 5 })
   })
 )
 

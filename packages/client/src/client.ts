@@ -169,6 +169,7 @@ export function clientOver(
   const recordsOf = (signal: AbortSignal | undefined, root?: CID, target?: CID | string): Records => ({
     reader,
     signal,
+    peers: async () => toPeers(await nodes.anyJson({ path: '/v1/peers', signal })),
     pins: (selection) => reader.records(() => retainedFor(target, { ...selection, signal }), root, { signal })
   })
 

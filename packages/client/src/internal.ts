@@ -20,6 +20,7 @@ export { removedIfExpired } from './names/read-before-update.ts'
 export { rootsKept } from './names/retained-blocks.ts'
 export { checkOptions, type KnownOptions } from './nodes/known-options.ts'
 export type { Call, NodeAt, Nodes } from './nodes/nodes.ts'
+export { isUncounted } from './nodes/placement.ts'
 export {
   copiesByCount,
   copiesByNetwork,

@@ -2,7 +2,7 @@
  * The copies of a root, and the rule for replacements: the original is released only once its replacement is
  * as well copied.
  */
-import { leastCopies } from '@cairn/client/internal'
+import { isUncounted, leastCopies } from '@cairn/client/internal'
 import type { Context } from '../api/context.ts'
 import type { BackupState } from './states.ts'
 
@@ -22,17 +22,10 @@ export async function copiesOf(context: CopiesContext, root: Root): Promise<Root
   return status.isPartial === true ? undefined : { copies: leastCopies(status), wanted: status.wanted }
 }
 
-/**
- * The names of the offline nodes whose copies no count includes. A node that has announced a limit is asleep
- * or gone, and so is not among them.
- */
+/** The names of the offline nodes whose copies no count includes. */
 export async function uncountedNodes(context: CopiesContext): Promise<string[]> {
   const peers = await (await context.client()).peers()
-  return peers
-    .filter(
-      ({ state, maxOfflineMs }) => state === 'suspect' || (state === 'dead' && maxOfflineMs === undefined)
-    )
-    .map(({ id, name = id }) => name)
+  return peers.filter(isUncounted).map(({ id, name = id }) => name)
 }
 
 /** Only `as-well-copied` allows the release of the original. A `reason` is a clause for a message. */

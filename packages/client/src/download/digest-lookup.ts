@@ -20,7 +20,8 @@ import {
 } from '@cairn/blocks'
 import { CairnError, sleepingBlockOf, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import type { BareRoot, Pin } from '../nodes/types.ts'
+import { isUncounted } from '../nodes/placement.ts'
+import type { BareRoot, PeerInfo, Pin } from '../nodes/types.ts'
 import { hasDerivedDigests, withDerivedDigests } from './derived-digests.ts'
 import type { FetchBlock, FetchOptions } from './fetch-blocks.ts'
 import { READ_AHEAD_BLOCKS } from './get.ts'
@@ -37,9 +38,13 @@ export interface PinSelection {
   readonly pinsMax?: number
 }
 
+/** `isEarlier`: a name's earlier state, which may have been collected before a higher `keep` included it. */
+export type Searched<Root = Pin> = Root & { readonly isEarlier?: boolean }
+
 export interface Records {
   readonly reader: { fetchBlock: FetchBlock; head: Opener<FetchOptions>['head'] }
-  pins(selection?: PinSelection): AsyncIterable<Pin | BareRoot>
+  pins(selection?: PinSelection): AsyncIterable<Searched<Pin | BareRoot>>
+  peers(): Promise<readonly PeerInfo[]>
   readonly signal: AbortSignal | undefined
 }
 
@@ -60,19 +65,24 @@ function blocksOf({ reader, signal }: Records): GetBlock {
   return (cid) => reader.fetchBlock(cid, { signal })
 }
 
-async function* recordedFiles(records: Records, pin: BareRoot): AsyncGenerator<Digested, void> {
+async function* recordedFiles(records: Records, pin: Searched<BareRoot>): AsyncGenerator<Digested, void> {
   if (pin.digests === undefined) return
   const bytes = readFile(pin.digests, blocksOf(records), { readAhead: READ_AHEAD_BLOCKS })
   try {
     for await (const file of readRecord(bytes)) if (!contradicted(file)) yield file
   } catch (error) {
-    if (!isKnownLoss(pin, error)) throw error
+    if (!(await isGone(records, pin, error))) throw error
   }
 }
 
-/** Every lookup may search a record, so one that a recovery has found lost must not fail them all. */
-function isKnownLoss({ isDamaged }: BareRoot, error: unknown): boolean {
-  return isDamaged === true && CairnError.is(error, 'NO_PROVIDER') && sleepingBlockOf(error) === undefined
+/**
+ * Every lookup may search a record, so one that is gone for good must not fail them all. That is a record
+ * that a recovery has found lost, or that of an earlier state if no offline node may have it.
+ */
+async function isGone(records: Records, pin: Searched<BareRoot>, error: unknown): Promise<boolean> {
+  if (!CairnError.is(error, 'NO_PROVIDER') || sleepingBlockOf(error) !== undefined) return false
+  if (pin.isDamaged === true) return true
+  return pin.isEarlier === true && !(await records.peers()).some(isUncounted)
 }
 
 /** False for a tree that this client cannot open, whose record is not searched either. */
@@ -92,7 +102,7 @@ async function* unrecordedFiles(root: CID, getBlock: GetBlock): AsyncGenerator<O
       yield { path: entry.path.join('/'), cid: entry.cid, size: entry.size }
 }
 
-async function* filesOf(records: Records, pin: Pin): AsyncGenerator<Digested, void> {
+async function* filesOf(records: Records, pin: Searched): AsyncGenerator<Digested, void> {
   const getBlock = blocksOf(records)
   yield* recordedFiles(records, pin)
   if (await hasPages(records, pin)) yield* withDerivedDigests(unrecordedFiles(pin.root, getBlock), getBlock)
@@ -114,11 +124,12 @@ export async function* findByDigest(
   { name, hex }: NamedDigest
 ): AsyncGenerator<Found, void> {
   let failure: { error: unknown } | undefined
-  for await (const pin of records.pins()) {
-    if (!('owner' in pin)) continue
+  for await (const searched of records.pins()) {
+    if (!('owner' in searched)) continue
+    const { isEarlier: _, ...pin } = searched
     try {
       let named = false
-      for await (const file of filesOf(records, pin)) {
+      for await (const file of filesOf(records, searched)) {
         if (file.digests[name] !== hex) continue
         named ||= file.cid.equals(pin.root)
         yield { ...file, pin }
@@ -151,7 +162,7 @@ export async function digestsByCid(
     found.set(`${cid}`, digests)
   const missing = new Set(cids.map(String).filter((key) => !found.has(key)))
   let failure: { error: unknown } | undefined
-  async function* inOrder(): AsyncGenerator<BareRoot> {
+  async function* inOrder(): AsyncGenerator<Searched<BareRoot>> {
     // No node may learn a CID from inside an encrypted tree.
     const ofRoot = accessTo(root) === undefined ? records.pins({ cid: root }) : []
     for await (const pin of ofRoot) if (pin.root.equals(root)) yield pin

@@ -1,7 +1,6 @@
 /** The roots whose digest records are searched: the pins, and each state that a name retains, as a pin. */
 import { facetsOf } from '@cairn/core'
-import type { PinSelection } from '../download/digest-lookup.ts'
-import type { Pin } from '../nodes/types.ts'
+import type { PinSelection, Searched } from '../download/digest-lookup.ts'
 import type { Pins } from './pins.ts'
 import type { RefOptions, Refs } from './ref-types.ts'
 import { retainedRecords, rootsKept } from './retained-blocks.ts'
@@ -10,7 +9,7 @@ import { retainedRecords, rootsKept } from './retained-blocks.ts'
 export async function* retainedRoots(
   { pins, refs }: { pins: Pins; refs: Refs },
   { cid, pinsMax, ...options }: RefOptions & PinSelection
-): AsyncGenerator<Pin, void> {
+): AsyncGenerator<Searched, void> {
   let listed = 0
   for await (const pin of pins.list({ ...options, ...(cid && { cid }) })) {
     yield pin
@@ -32,6 +31,7 @@ export async function* retainedRoots(
         blocks: 0,
         bytes: 0,
         createdMs: 0,
+        isEarlier: i > 0,
         ...(isDamaged && { isDamaged })
       }
       yield digests === undefined ? details : { ...details, digests }

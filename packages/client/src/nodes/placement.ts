@@ -19,3 +19,11 @@ export function votersAmong(peers: readonly PeerInfo[], count: number): Placemen
   const elders = placementMembers(peers.filter(({ seat }) => seat?.isElder))
   return elders.length < count ? placementMembers(peers) : elders
 }
+
+/**
+ * Whether the node is offline, and no count or read knows its copies. One that has announced a limit is
+ * asleep, and has left an inventory, or is gone.
+ */
+export function isUncounted({ state, maxOfflineMs }: PeerInfo): boolean {
+  return state === 'suspect' || (state === 'dead' && maxOfflineMs === undefined)
+}

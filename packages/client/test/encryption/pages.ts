@@ -200,7 +200,7 @@ test('every file has its digests and is found once, whether or not the record li
     async function* retained() {
       yield { root, owner: 'me' } as Pin
     }
-    const records = { reader, signal: undefined, pins: () => reader.records(retained) }
+    const records = { reader, signal: undefined, peers: async () => [], pins: () => reader.records(retained) }
     const listed = await listOf(() => withDigests(records, root, walk(root, reader.fetchBlock)))
     assert.is(listed.length, files.size)
     for (const { path, digests } of listed)
