@@ -21,11 +21,8 @@ export { createAccess } from './home/access.ts'
 export { ARCHIVE_VERSION, indexPrefixOf, rowsOfSummary, STATE, summaryOf } from './home/archive-format.ts'
 export { createPartitions } from './home/archive-partitions.ts'
 export { ARCHIVE_FOLDER } from './home/archive-startup.ts'
-export {
-  readHome,
-  refuseOther,
-  savedSettings
-} from './home/home.ts'
+export { refuseOther } from './home/foreign-files.ts'
+export { readHome, savedSettings } from './home/home.ts'
 export { verifier } from './home/identity.ts'
 export { type Invite, inviteExpiryMs, inviteText, parseInvite } from './home/network.ts'
 export { nameOf } from './home/node-names.ts'

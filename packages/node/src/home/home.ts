@@ -5,7 +5,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { readdir, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { CairnError, NETWORK_ID_BYTES, type PeerId, REPLICAS_MAX, type SeatRules } from '@cairn/core'
 import * as z from 'zod'
@@ -23,6 +23,7 @@ import {
 } from './access.ts'
 import { type Blocklist, createBlocklist } from './blocklist.ts'
 import type { EgressHours, EgressLimits } from './egress-limit.ts'
+import { refuseOther } from './foreign-files.ts'
 import { createForgotten, type Forgotten, type ForgottenMember } from './forgotten.ts'
 import { decodeGenesis, encodeGenesis, type Genesis } from './genesis.ts'
 import { type Identity, openIdentity, readIdentity } from './identity.ts'
@@ -215,28 +216,6 @@ export interface Home {
 /** The settings of a node's last start. It needs no lock. */
 export const savedSettings = (home: string): Promise<Settings | undefined> =>
   readRecord(home, 'node.json', settingsFile)
-
-/** Entries allowed before the first start: files of the CLI, a token chosen by the operator, and logs. */
-const BEFORE_START = new Set([
-  ...['cairn.toml', 'token', 'access.json', 'node.json', 'network.json', 'members.json', 'running.json'],
-  ...['cache', 'cluster', 'keys', 'store', 'log', 'lost+found', '.DS_Store']
-])
-const RUNTIME_FILES = /^lock|\.(log|pid|out|err)$/
-
-/**
- * Refuses a directory with unrelated files, which a node would make private and fill with data.
- * @throws CairnError BAD_CONFIG
- */
-export async function refuseOther(home: string): Promise<void> {
-  const names = await readdir(home)
-  if (names.includes('identity.key')) return
-  const others = names.filter((name) => !BEFORE_START.has(name) && !RUNTIME_FILES.test(name))
-  if (others.length === 0) return
-  const shown = others.slice(0, 3).join(', ') + (others.length > 3 ? ', …' : '')
-  throw new CairnError('BAD_CONFIG', `${home} is not a Cairn data directory, and is not empty: ${shown}`, {
-    hint: `choose a new folder: ${join(home, 'cairn')}`
-  })
-}
 
 /**
  * Locks a data directory for this process, creating the directory, key and token if they are missing.
