@@ -7,7 +7,9 @@ import { join, resolve } from 'node:path'
 import { builtPage } from '@cairn/page'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 import { direct } from './direct.ts'
+import { bundleLauncher } from './launcher.ts'
 import { ALL_OF_MULTIFORMATS, bundleCid, externalCid } from './multiformats.ts'
+import { bundleDataScript, DATA_SCRIPT } from './script.ts'
 
 /** Native addons, left out of the bundle. The second is optional and has a JavaScript fallback. */
 const NATIVE = ['classic-level/binding.js', '@napi-rs/blake-hash']
@@ -96,20 +98,24 @@ const page: Plugin = {
 export async function bundle(root: string, folder: string): Promise<string> {
   const source = (path: string) => join(root, 'packages', path)
   const node = forNode(root)
+  const code = join(folder, 'dist', 'code')
+  const options = { ...node, lineLimit: LINE_CHARS, outdir: code, plugins: [page, ...(node.plugins ?? [])] }
+  const [launcher, script] = await Promise.all([
+    bundleLauncher(options, 'main.js'),
+    bundleDataScript(options)
+  ])
   const built = await Promise.all([
     build({
-      ...node,
-      lineLimit: LINE_CHARS,
+      ...options,
       entryPoints: {
-        cairn: source('cli/src/launch.ts'),
+        main: source('cli/src/main.ts'),
         index: source('cli/src/library.ts'),
         fs: source('backup/src/fs.ts'),
         'refuse-old': source('cli/src/refuse-old.ts')
       },
-      outdir: join(folder, 'dist', 'code'),
-      plugins: [page, externalCid, ...(node.plugins ?? [])]
+      plugins: [externalCid, ...options.plugins]
     }),
-    bundleCid(root, join(folder, 'dist', 'code')),
+    bundleCid(root, code),
     bundleForWeb(root, folder),
     // The web UI is embedded as text. This build only lists its inputs, for their licences.
     build({
@@ -125,12 +131,14 @@ export async function bundle(root: string, folder: string): Promise<string> {
       jsxImportSource: 'preact'
     })
   ])
+  writeFileSync(join(code, 'cairn.js'), launcher.text)
+  writeFileSync(join(code, DATA_SCRIPT), script.text)
   // The version check must run first, but the bundler puts imports of shared chunks before it.
-  const index = join(folder, 'dist', 'code', 'index.js')
+  const index = join(code, 'index.js')
   writeFileSync(index, `import './refuse-old.js'\n${readFileSync(index, 'utf8')}`)
   return licencesOf(
     root,
-    built.map(({ metafile }) => metafile as Metafile)
+    [...built, script].map(({ metafile }) => metafile as Metafile)
   )
 }
 

@@ -28,6 +28,8 @@ function laterFiles(root: string): string[] {
 const OWN = Symbol('own')
 
 const OF_INDEX = /^(import|export) \{([^}]*)\} from '(@cairn\/[a-z/]+)'$/gm
+/** A dynamic import for one export: `const { name } = await import(…)`, or `(await import(…)).name`. */
+const ONE_OF_INDEX = /(?<=(?:\{ (\w+) \} = )?await )import\('(@cairn\/[a-z/]+)'\)(?=(?:\)\.(\w+))?)/g
 const NAMED = /^export \{([^}]*)\} from '([.#][^']+)'$/gm
 const ALL = /^export \* from '(\.[^']+)'$/gm
 const DECLARED = /^export (?:async )?(?:function\*?|const|class) (\w+)/gm
@@ -78,13 +80,14 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
   const later = forPages ? laterFiles(root) : []
   const paths = indexesOf(root, names)
   const indexes = new Map([...paths].map(([name, path]) => [name, sourcesOf(join(root, path))]))
+  const specifierOf = (name: string, of: string): string => {
+    const source = indexes.get(of)?.get(name.split(' ')[0] as string)
+    // An export that the index takes from another package is imported from that package.
+    return source === undefined ? of : `index ${of} ${source}`
+  }
   const from = (verb: string, list: string, of: string): string =>
     valuesIn(list)
-      .map((name) => {
-        const source = indexes.get(of)?.get(name.split(' ')[0] as string)
-        // An export that the index takes from another package is imported from that package.
-        return `${verb} { ${name} } from '${source === undefined ? of : `index ${of} ${source}`}'`
-      })
+      .map((name) => `${verb} { ${name} } from '${specifierOf(name, of)}'`)
       .join('\n')
   return {
     name: 'direct',
@@ -109,11 +112,15 @@ export function direct({ root, indexes: names, forPages }: Cut): Plugin {
         resolveDir: join(root, 'packages')
       }))
       onLoad({ filter: /packages[\\/][a-z]+[\\/]src[\\/].*\.ts$/ }, ({ path }) => {
-        const text = readFileSync(path, 'utf8').replace(
-          OF_INDEX,
-          (complete, verb: string, list: string, of: string) =>
+        const text = readFileSync(path, 'utf8')
+          .replace(OF_INDEX, (complete, verb: string, list: string, of: string) =>
             indexes.has(of) ? from(verb, list, of) : complete
-        )
+          )
+          .replace(
+            ONE_OF_INDEX,
+            (_, field: string | undefined, of: string, member: string | undefined) =>
+              `import('${specifierOf(field ?? member ?? '', of)}')`
+          )
         // Bundle LevelDB's JavaScript, which saves loading thirty files at each start.
         const level = text.replace("load('classic-level')", "require('classic-level')")
         const lazily = (_: string, file: string): string =>

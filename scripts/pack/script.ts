@@ -1,18 +1,22 @@
 /**
- * The CLI as a single function in a classic script, which `script-loader.cjs` runs. Unlike modules, a script
- * can have a V8 code cache that includes the bodies of its functions.
+ * The CLI as a single function in a classic script, which `cli/src/local/cached-script.ts` runs. Unlike
+ * modules, a script can have a V8 code cache that includes the bodies of its functions.
  */
-import { hash } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
-import { join } from 'node:path'
+import { basename } from 'node:path'
+import { DATA_COMMANDS } from '@cairn/cli/launching'
 import { type BuildOptions, build, type Metafile, type Plugin } from 'esbuild'
 
-export interface Bundle {
-  entry: string
-  files: { name: string; contents: string | Uint8Array }[]
+export interface BundledScript {
+  text: string
   metafile: Metafile
 }
+
+/** The name of the data commands' script beside the launcher, which `cli/src/launch.ts` has too. */
+export const DATA_SCRIPT = 'data-commands.js'
+
+/** The code of a node. It would make the script five times as large, and its start 50 ms slower. */
+const NODE_CODE = /\/libp2p\/|^packages\/(?:store|gateway)\//
 
 /** A script has no imports, so built-in modules that a library names without `node:` are required too. */
 const bareBuiltins: Plugin = {
@@ -24,9 +28,22 @@ const bareBuiltins: Plugin = {
   }
 }
 
-export async function bundleScript(options: BuildOptions): Promise<Bundle> {
+/** Leaves out the other commands, which `cli/src/program.ts` loads only if the arguments name them. */
+const onlyDataCommands: Plugin = {
+  name: 'only data commands',
+  setup({ onResolve }) {
+    onResolve({ filter: /^\.\/commands\// }, ({ path, kind }) =>
+      kind === 'dynamic-import' && !DATA_COMMANDS.includes(basename(path, '.ts'))
+        ? { path, external: true }
+        : undefined
+    )
+  }
+}
+
+export async function bundleScript(options: BuildOptions): Promise<BundledScript> {
   const { outputFiles, metafile } = await build({
     ...options,
+    entryPoints: ['packages/cli/src/main.ts'],
     splitting: false,
     banner: {},
     define: { 'import.meta': 'importMeta' },
@@ -37,13 +54,15 @@ export async function bundleScript(options: BuildOptions): Promise<Bundle> {
   })
   // Only comments and regular expressions are not yet ASCII, which loads without decoding.
   const body = (outputFiles[0]?.text ?? '').replace(/[\u0080-\uffff]/g, escaped)
-  const script = `(async function (require, importMeta) { 'use strict'; ${body}})`
-  const name = `main-${hash('sha256', script).slice(0, 16)}`
-  const files = [
-    { name: `${name}.js`, contents: script },
-    { name: `${name}.cjs`, contents: readFileSync(join(import.meta.dirname, 'script-loader.cjs')) }
-  ]
-  return { entry: `${name}.cjs`, files, metafile }
+  return { text: `(async function (require, importMeta) { 'use strict'; ${body}})`, metafile }
+}
+
+export async function bundleDataScript(options: BuildOptions): Promise<BundledScript> {
+  const script = await bundleScript({ ...options, plugins: [onlyDataCommands, ...(options.plugins ?? [])] })
+  const inputs = Object.values(script.metafile.outputs).flatMap((output) => Object.keys(output.inputs))
+  const intruder = inputs.find((path) => NODE_CODE.test(path))
+  if (intruder !== undefined) throw new Error(`a data command loads the code of a node: ${intruder}`)
+  return script
 }
 
 function escaped(character: string): string {

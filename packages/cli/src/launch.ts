@@ -1,19 +1,25 @@
 /**
  * Entry point of the published CLI. On an old Node it fetches a newer one or reports the problem, so it
- * imports nothing that an old Node lacks. It enables the compile cache, which halves startup time.
+ * imports nothing that an old Node lacks. It runs a data command from its script, and any other from modules.
+ * Both have a code cache, which halves startup time.
  */
 import module from 'node:module'
 import { join } from 'node:path'
+import { runScript } from './local/cached-script.ts'
 import { cacheFolder } from './local/caches.ts'
+import { commandNameIn, DATA_COMMANDS } from './local/command-name.ts'
 import { newerNode, runOn } from './local/node-fallback.ts'
 import { tooOldText } from './local/node-version.ts'
 import { hideInvite } from './local/process-title.ts'
 
 /** The imports that `scripts/pack/multiformats.ts` leaves in the bundle. */
 const CID_MODULES = ['multiformats/cid', 'multiformats/hashes/digest']
+/** The first run of a command compiles its functions, and a second may take another path. */
+const TRAINING_RUNS = 2
 
 function launch(): void {
-  hideInvite(process.argv.slice(2))
+  const args = process.argv.slice(2)
+  hideInvite(args)
   const tooOld = tooOldText('cairn')
   if (tooOld !== undefined) {
     const node = newerNode()
@@ -27,7 +33,22 @@ function launch(): void {
     return
   }
   const cache = cacheFolder()
-  if (cache !== undefined) module.enableCompileCache(join(cache, 'compiled'))
+  const compiled = cache === undefined ? undefined : join(cache, 'compiled')
+  const command = commandNameIn(args) ?? ''
+  if (DATA_COMMANDS.includes(command)) runDataCommand(command, compiled)
+  else runModules(compiled)
+}
+
+function runDataCommand(command: string, cache: string | undefined): void {
+  const { url, resolve } = import.meta
+  runScript(
+    { url: new URL('data-commands.js', url).href, resolve },
+    cache === undefined ? undefined : { prefix: join(cache, 'data'), command, trainingRuns: TRAINING_RUNS }
+  )
+}
+
+function runModules(cache: string | undefined): void {
+  if (cache !== undefined) module.enableCompileCache(cache)
   findAtOnce()
   void import('./main.ts')
 }

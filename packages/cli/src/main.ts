@@ -29,7 +29,7 @@ async function main(args: readonly string[]): Promise<number> {
     if (TREE_COMMANDS.includes(command.name())) setYoung(YOUNG_BYTES, TUNED_HEAP_BYTES_MIN)
   })
   try {
-    await root.parseAsync(backupArgumentsOf(helpArgumentsOf(args, root), root), { from: 'user' })
+    await root.parseAsync(backupArgumentsOf(helpArgumentsOf(args, root)), { from: 'user' })
     return program.exit
   } catch (error) {
     const failure = error instanceof CommanderError ? usageError(error, commandOf(args, root)) : error

@@ -2,6 +2,7 @@
 
 import { CairnError } from '@cairn/core'
 import { type Argument, Command, CommanderError, Help, type Option } from 'commander'
+import { commandNameIn, firstPositional } from './local/command-name.ts'
 import { COMMAND_HINTS } from './output/command-hints.ts'
 import { EXIT_MEANINGS } from './output/failure.ts'
 import { operand } from './output/format.ts'
@@ -89,17 +90,13 @@ const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<A
   }
 })
 
-/** Flags that need every command loaded, wherever they appear. */
-const VERSION = ['--version', '-V']
-const GLOBAL_FLAGS = ['--help', '-h', ...VERSION]
-
 /** Loads only the command that the arguments name, or all of them for help and suggestions. */
 export async function buildProgram(program: Program, args: readonly string[]): Promise<Command> {
   const root = globalProgram()
   program.commands = GROUPS.flatMap(([, commands]) => Object.keys(commands))
   if (args.includes('--all')) root.addHelpText('after', HELP_FOOTER)
   else root.helpInformation = () => shortHelp(root)
-  const name = nameIn(args, root)
+  const name = commandNameIn(args)
   const named = GROUPS.filter(([, commands]) => name !== undefined && Object.hasOwn(commands, name))
   for (const [heading, commands] of named.length > 0 ? named : GROUPS) {
     root.commandsGroup(heading)
@@ -111,22 +108,9 @@ export async function buildProgram(program: Program, args: readonly string[]): P
   return root
 }
 
-/** The command to load. Undefined if all are needed. */
-function nameIn(args: readonly string[], root: Command): string | undefined {
-  const [first = ''] = args
-  if (args.length === 1 && VERSION.includes(first)) return 'version'
-  return args.some((arg) => GLOBAL_FLAGS.includes(arg)) ? undefined : firstPositional(args, root)
-}
-
-/** The first argument that is neither an option nor an option's value. */
-function firstPositional(args: readonly string[], { options }: Command): string | undefined {
-  const valued = options.flatMap(({ required, long }) => (required && long !== undefined ? [long] : []))
-  return args.find((arg, i) => !arg.startsWith('-') && !valued.includes(args[i - 1] ?? ''))
-}
-
 /** The command path for hints, such as `cairn put` or `cairn ref set`. */
 export function commandOf(args: readonly string[], root: Command): string {
-  const positional = firstPositional(args, root)
+  const positional = firstPositional(args)
   if (positional === undefined) return 'cairn'
   const next = args[args.indexOf(positional) + 1]
   const below = root.commands.find((one) => one.name() === positional)?.commands
@@ -137,8 +121,7 @@ export function commandOf(args: readonly string[], root: Command): string {
 export function helpArgumentsOf(args: readonly string[], root: Command): readonly string[] {
   const at = args.indexOf('help')
   const positional = args[at + 1]
-  if (firstPositional(args, root) !== 'help' || positional === undefined || positional.startsWith('-'))
-    return args
+  if (firstPositional(args) !== 'help' || positional === undefined || positional.startsWith('-')) return args
   const rest = args.toSpliced(at, 1)
   if (!root.commands.some((one) => one.name() === positional)) return rest
   // After an option or `--`, the flag could pass for a value, and the command would run.
@@ -147,9 +130,9 @@ export function helpArgumentsOf(args: readonly string[], root: Command): readonl
 }
 
 /** A command for `--stdin-from-command` needs `run`, or its own `-h` would print the help of `backup`. */
-export function backupArgumentsOf(args: readonly string[], root: Command): readonly string[] {
-  const at = args.findIndex((_, i) => firstPositional(args.slice(0, i + 1), root) !== undefined)
-  const word = firstPositional(args.slice(at + 1), root) ?? ''
+export function backupArgumentsOf(args: readonly string[]): readonly string[] {
+  const at = args.findIndex((_, i) => firstPositional(args.slice(0, i + 1)) !== undefined)
+  const word = firstPositional(args.slice(at + 1)) ?? ''
   const hasSubcommand =
     ['run', 'schedule'].includes(word) && args[args.indexOf(word, at + 1) - 1] !== '--name'
   const runsCommand = args.includes('--stdin-from-command') && args.includes('--') && !hasSubcommand

@@ -1,10 +1,9 @@
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { backupArgumentsOf, buildProgram } from '../src/program.ts'
+import { backupArgumentsOf } from '../src/program.ts'
 
-test('the command of a backup gets its own options', async () => {
-  const root = await buildProgram({ streams: process, exit: 0 }, ['backup'])
-  const rewritten = (line: string): string => backupArgumentsOf(line.split(' '), root).join(' ')
+test('the command of a backup gets its own options', () => {
+  const rewritten = (line: string): string => backupArgumentsOf(line.split(' ')).join(' ')
   const dump = '--name run --stdin-from-command -- pg_dump -h db'
   assert.equal(
     [rewritten(`backup ${dump}`), rewritten(`backup schedule ${dump}`)],
