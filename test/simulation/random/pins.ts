@@ -82,13 +82,23 @@ async function share({ run, host, label }: Writer, name: string): Promise<void> 
   oracle.ledger.add(link, { isRecordReplicated: isEverybodyOn(run) })
 }
 
-/** The command may change a pin that the user has made before. Any other pin can end without the user. */
+/**
+ * The command may change a pin that the user has made before, and then restarts its lifetime. Any other pin
+ * can end without the user.
+ */
 async function pinWithoutTitle(writer: Writer, name: string): Promise<void> {
+  const { oracle } = writer.run
+  const endOfLifetime = oracle.endOfLifetime(LIFETIME_DAYS * DAY)
   const { exit, stdout } = await writer.host.cairn(`pin add ${name} --json`, { exit: 'any' })
   if (exit !== 0) return
-  const pin = rowsOf<ListedPin>(stdout)[0]!
-  const content = writer.run.oracle.historyOf(name).contentWith(pin.root)
-  if (content !== undefined) recordPin(writer, { content, title: isMadeByUser(pin) ? pin.name : undefined })
+  const pin = rowsOf<ListedPin & { lifetimeMs: number }>(stdout)[0]!
+  const content = oracle.historyOf(name).contentWith(pin.root)
+  if (content === undefined) return
+  const title = isMadeByUser(pin) ? pin.name : undefined
+  const isRenewal =
+    pin.lifetimeMs > 0 &&
+    oracle.ledger.entries.some((entry) => isPinOf(entry, pin) && entry.expiresMs !== undefined)
+  recordPin(writer, { content, title, expiresMs: isRenewal ? endOfLifetime : undefined })
 }
 
 /** Resolves to the pin, if the put was saved. */
