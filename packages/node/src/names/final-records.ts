@@ -19,13 +19,17 @@ export async function finalRecord(state: RefsState, record: RefRecord): Promise<
   }
 }
 
-/** A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. */
+/**
+ * A ref's entry with a final record as its best. Undefined if it is unknown or has no quorum. Without
+ * `latest`, a final record that this node stores needs none, and may be outdated.
+ */
 export async function finalEntry(
   state: RefsState,
   id: string,
   latest: boolean
 ): Promise<RefEntry | undefined> {
-  const { entry } = await ask<'ref-read-finished'>(state, { type: 'ref-read', id, latest })
+  const { entry, quorum } = await ask<'ref-read-finished'>(state, { type: 'ref-read', id, latest })
+  if (latest && !quorum) return undefined
   const { best } = entry
   const record = best && (await finalRecord(state, best.record))
   if (best === undefined || record === undefined) return undefined

@@ -122,7 +122,9 @@ async function describeAll(
   const fold = async (record: RefRecord): Promise<Retention> => {
     try {
       await shell.refs.get(record, { latest: true })
-      return await readName(shell, record)
+      const name = await readName(shell, record)
+      if (name.state === 'no-quorum') throw new CairnError('TOO_FEW_REPLICAS', 'it has lost its quorum')
+      return name
     } catch (error) {
       if (!CairnError.is(error)) throw error
       unfolded.push(`the latest writes to ${titleOf(record.name)} could not be read: ${error.message}`)
