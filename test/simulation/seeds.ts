@@ -10,7 +10,7 @@ import { drawPlan } from './random/plan.ts'
 import { play } from './random/play.ts'
 
 /** These have found faults that depend on where a record or a root is placed. */
-const REGRESSIONS = [23_083, 23_090, 23_129, 25_010, 25_017, 25_025, 25_108]
+const REGRESSIONS = [23_083, 23_090, 23_129, 25_010, 25_017, 25_025, 25_108, 65_024, 65_037]
 const SEEDS = sampleOf([16, 27], [...Array.from({ length: 30 }, (_, i) => i + 1), ...REGRESSIONS])
 
 const runs = suite('random runs')

@@ -10,6 +10,7 @@ import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
 import type { Register } from '../claims/claim.ts'
 import { claimsDigest } from '../claims/fingerprint.ts'
 import { type Holders, mayFetch } from '../placement/holders.ts'
+import { isDropped, type LeaseExpiry } from '../seats/lease-expiry.ts'
 import { type Fetches, want } from '../transfer/fetch.ts'
 import { type Claimed, type ClaimSyncMessage, claimNotices } from './messages.ts'
 import { peerOf, type Reconciler, rememberClaims } from './state.ts'
@@ -114,19 +115,29 @@ export function claimSyncForget(state: ClaimSync, peer: PeerId): void {
   state.waiting.delete(peer)
 }
 
-interface Context {
+export interface ClaimSyncContext {
   reconciler: Reconciler
   holders: Holders
   fetches: Fetches
+  /** Only in a public network. */
+  rounds?: { readonly leaseExpiry: LeaseExpiry } | undefined
+}
+
+/** Whether a slower holder still has a block that an expired lease has ended here. A listing can tell. */
+function mayBeExpired({ rounds }: ClaimSyncContext, key: BlockKey, claims: string): boolean {
+  if (rounds === undefined) return false
+  const { leaseExpiry } = rounds
+  return claims === UNKNOWN_CLAIMS ? leaseExpiry.dropped.has(key) : isDropped(leaseExpiry, { key, claims })
 }
 
 /** Handles the result of a claim fetch. A revived block is fetched if this member should hold it. */
 export function onClaimsTaken(
   state: ClaimSync,
-  { reconciler, holders, fetches }: Context,
+  context: ClaimSyncContext,
   done: { transfer: number; outcomes: ReadonlyMap<BlockKey, TakeResult> },
   nowMs: number
 ): void {
+  const { reconciler, holders, fetches } = context
   const taking = state.taking.get(done.transfer)
   state.taking.delete(done.transfer)
   if (taking === undefined) return
@@ -142,6 +153,7 @@ export function onClaimsTaken(
     if (outcome !== 'revived' || !mayFetch(holders, reconciler.self, slotOf(key), replicas)) continue
     // A digest comes from a listing, which the headroom has allowed. Other blocks wait for such a listing.
     if (digest === UNKNOWN_CLAIMS && reconciler.isNearlyFull) continue
+    if (mayBeExpired(context, key, digest)) continue
     want(fetches, { key, purpose: 'repair', replicas, source: from, notBeforeMs: nowMs }, nowMs)
   }
 }

@@ -8,6 +8,7 @@
 import {
   type ClaimSync,
   type ClaimSyncAction,
+  type ClaimSyncContext,
   claimsDiffer,
   type KnownClaims,
   notifyNewerClaims,
@@ -17,16 +18,9 @@ import type { Reconciler } from '../anti-entropy/state.ts'
 import { type BlockKey, type PeerId, slotOf } from '../base/block.ts'
 import type { DataConfig } from '../base/config.ts'
 import { DATA_LIMITS as LIMITS } from '../base/limits.ts'
-import {
-  actingHolders,
-  type Holders,
-  isPeerOnline,
-  mayFetch,
-  onlyCounted,
-  sleepingHolders
-} from '../placement/holders.ts'
+import { actingHolders, isPeerOnline, mayFetch, onlyCounted, sleepingHolders } from '../placement/holders.ts'
 import { fromPartition, type Partition, partitionOf } from '../placement/partition.ts'
-import { type Fetches, want } from '../transfer/fetch.ts'
+import { want } from '../transfer/fetch.ts'
 import type { Writes } from '../transfer/write.ts'
 import {
   attemptsDeadline,
@@ -70,10 +64,7 @@ export interface Surplus {
 }
 
 /** The other core modules that garbage collection reads. */
-export interface GcContext {
-  reconciler: Reconciler
-  holders: Holders
-  fetches: Fetches
+export interface GcContext extends ClaimSyncContext {
   writes: Writes
 }
 

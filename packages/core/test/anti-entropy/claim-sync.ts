@@ -18,6 +18,8 @@ import { peerOf } from '../../src/anti-entropy/state.ts'
 import { DATA_LIMITS as LIMITS } from '../../src/base/limits.ts'
 import type { Register } from '../../src/claims/claim.ts'
 import { claimsDigest } from '../../src/claims/fingerprint.ts'
+import { createLeaseExpiry } from '../../src/seats/lease-expiry.ts'
+import { SEAT_RULES } from '../../src/seats/rules.ts'
 import { createFetches } from '../../src/transfer/fetch.ts'
 import { CONFIG, holdersOf, keyIn, peer, sha256 } from '../support/data.ts'
 
@@ -125,6 +127,20 @@ claiming('a nearly full member fetches such a block only if a listing has shown 
     onClaimsTaken(state, around, { transfer: 1, outcomes: outcome(1, 'revived') }, 0)
     assert.is(around.fetches.wants.byKey.has(keyIn(1)), digest === DIGEST)
   }
+})
+
+claiming('a block whose lease has just expired is fetched again only for other claims', () => {
+  const leaseExpiry = createLeaseExpiry(SEAT_RULES, 0)
+  leaseExpiry.dropped.set(keyIn(1), { claims: DIGEST, untilMs: 1 })
+  const fetched = [DIGEST, UNKNOWN_CLAIMS, 'ee'.repeat(8)].map((digest) => {
+    const { state, around } = context()
+    claimsDiffer(state, peer(1), [claimed(1, digest)])
+    claimSyncTick(state)
+    const done = { transfer: 1, outcomes: outcome(1, 'revived') }
+    onClaimsTaken(state, { ...around, rounds: { leaseExpiry } }, done, 0)
+    return around.fetches.wants.byKey.has(keyIn(1))
+  })
+  assert.equal(fetched, [false, false, true])
 })
 
 claiming('on a notice, fetches only unmerged claims on known blocks', () => {

@@ -48,10 +48,24 @@ export async function dropExpired(
   { copies }: ActionOf<'drop-expired'>
 ): Promise<void> {
   const what = 'cannot delete blocks with expired leases'
-  await attempt(shell, what, () => shell.store.letGo(copies))
+  await attempt(shell, what, () => deleteKeepingTombstones(shell, copies))
   shell.losses.record()
   const owners = new Set(copies.flatMap((copy) => copy.owners)).size
   shell.log('info', `deleted ${counted(copies.length, 'block')} of ${counted(owners, 'node')}: lease expired`)
   shell.dispatch({ type: 'gone', keys: copies.map(({ key }) => key) })
   shell.changed()
+}
+
+/** Another node may still have a claim that a tombstone has ended, and would bring the block back. */
+async function deleteKeepingTombstones(
+  { store }: LeaseExpiryDeps,
+  copies: readonly OwnedCopy[]
+): Promise<void> {
+  const ended = copies.filter(({ claims }) => claims.some(({ live }) => !live))
+  const known = await store.knownMany(ended.map(({ key }) => key))
+  await store.letGo(copies)
+  const tombstones = known.flatMap((block) =>
+    block === undefined ? [] : { key: block.key, claims: block.claims.filter(({ live }) => !live) }
+  )
+  if (tombstones.length > 0) await store.put(tombstones)
 }
