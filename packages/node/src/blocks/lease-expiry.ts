@@ -61,8 +61,8 @@ async function deleteKeepingTombstones(
   { store }: LeaseExpiryDeps,
   copies: readonly OwnedCopy[]
 ): Promise<void> {
-  const ended = copies.filter(({ claims }) => claims.some(({ live }) => !live))
-  const known = await store.knownMany(ended.map(({ key }) => key))
+  const tombstoned = copies.filter(({ claims }) => claims.some(({ live }) => !live))
+  const known = await store.knownMany(tombstoned.map(({ key }) => key))
   await store.letGo(copies)
   const tombstones = known.flatMap((block) =>
     block === undefined ? [] : { key: block.key, claims: block.claims.filter(({ live }) => !live) }
