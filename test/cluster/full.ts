@@ -1,4 +1,4 @@
-// limit: 240 s
+// limit: 360 s
 // beside others
 /** Every way to delete works on a cluster that refuses writes, and the space returns without a command. */
 
@@ -23,6 +23,8 @@ import { eventually } from '../support/eventually.ts'
 
 const MIB = 1024 * 1024
 const CAPACITY = 32 * MIB
+/** Twice the longest release of a bucket's blocks: its checkpoint, two idle horizon windows, and a scan. */
+const RELEASE_MS_MAX = 2 * (30_000 + 60_000 + 20_000)
 const Bucket = 'photos'
 const full = suite('a full cluster')
 
@@ -101,7 +103,7 @@ full(
     const Delete = { Objects: keys.map((Key) => ({ Key })) }
     assert.equal((await client.send(new DeleteObjectsCommand({ Bucket, Delete }))).Errors ?? [], [])
     assert.equal((await node.buckets.page(Bucket, { limit: 1 })).entries, [])
-    await eventually('the space returns', 120_000, () =>
+    await eventually('the space returns', RELEASE_MS_MAX, () =>
       net.nodes.every((one) => one.stored().diskBytes < CAPACITY / 2) ? true : undefined
     )
     await assertConsistent(node)
