@@ -125,6 +125,16 @@ pins('a batch removes exactly its pins, and stops at a failure', () =>
     const error = await owner.pins.addAll(absent()).catch((cause: unknown) => cause)
     assert.ok(CairnError.is(error, 'NOT_FOUND'))
     assert.ok(source.isClosed && source.taken <= 16, `${source.taken} taken`)
+
+    const aborting = new AbortController()
+    async function* idleAfter(...items: { root: typeof other; name: string; mustExist: true }[]) {
+      yield* items
+      if (items.length === 0) aborting.abort(new Error('no longer wanted'))
+      await new Promise(() => {})
+    }
+    const failing = owner.pins.addAll(idleAfter({ root: other, name: 'absent', mustExist: true }))
+    assert.ok(CairnError.is(await failing.catch((cause: unknown) => cause), 'NOT_FOUND'))
+    assert.match(`${await owner.pins.rmAll(idleAfter(), aborting).catch(String)}`, 'no longer wanted')
   })
 )
 

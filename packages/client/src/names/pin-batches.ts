@@ -73,7 +73,7 @@ function fieldsOf<T extends { root: CID | string }>(item: CID | string | T): T |
 
 /**
  * Applies `change` to each item, and resolves with the number for which it returned true. After a failure it
- * takes no further item, waits for the changes in flight, and throws that failure.
+ * takes no further item, waits for the changes in flight but not for the source, and throws that failure.
  */
 async function changeAll<T>(
   items: Items<T>,
@@ -87,20 +87,31 @@ async function changeAll<T>(
   })()
   let changed = 0
   const failures: unknown[] = []
+  const running = new Set<Promise<void>>()
+  const failed = Promise.withResolvers<void>()
+  const fail = (error: unknown): void => {
+    failures.push(error)
+    failed.resolve()
+  }
   const work = async (): Promise<void> => {
     for await (const item of shared) {
       if (failures.length > 0) return
-      try {
-        signal?.throwIfAborted()
-        if (await change(item)) changed++
-      } catch (error) {
-        failures.push(error)
-        return
-      }
+      const changing = change(item).then((isChanged) => {
+        if (isChanged) changed++
+      }, fail)
+      running.add(changing)
+      await changing
+      running.delete(changing)
+      if (failures.length > 0) return
     }
   }
-  const workers = Array.from({ length: CHANGES_AT_ONCE }, () => work().catch((error) => failures.push(error)))
-  await Promise.all(workers)
+  const onAbort = (): void => fail(signal?.reason)
+  signal?.throwIfAborted()
+  signal?.addEventListener('abort', onAbort)
+  const workers = Array.from({ length: CHANGES_AT_ONCE }, () => work().catch(fail))
+  await Promise.race([Promise.all(workers), failed.promise])
+  await Promise.all(running)
+  signal?.removeEventListener('abort', onAbort)
   if (failures.length > 0) throw failures[0]
   return changed
 }
