@@ -7,6 +7,7 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { takeCensus } from './oracle/census.ts'
+import { rowsOf } from './random/json-rows.ts'
 import { DATA_DIRECTORY, type Host } from './scenario/host.ts'
 import { formNetwork, randomFiles, untilConnected, untilHealthy, untilOffline } from './scenario/network.ts'
 import { DAY, SECOND, simulate } from './scenario/simulate.ts'
@@ -14,6 +15,31 @@ import { DAY, SECOND, simulate } from './scenario/simulate.ts'
 const SEED = Number(process.env.CAIRN_SEED ?? 1)
 
 const pins = suite('pins')
+
+for (const flag of ['--no-encrypt', '--encrypt']) {
+  pins(`a title selects its own pin among those of the same content, with ${flag}`, () =>
+    simulate(SEED, async (sim) => {
+      const host = sim.host('a')
+      await formNetwork(sim, [[host, '--capacity 32MiB --replicas 1']])
+      const lifetimes = async () => {
+        const rows = rowsOf<{ name?: string; lifetimeMs: number }>((await host.cairn('pin ls --json')).stdout)
+        return Object.fromEntries(
+          rows.map(({ name = '-', lifetimeMs }) => [name.replace(/@.*/, '@'), lifetimeMs])
+        )
+      }
+      host.writeFiles('/docs', randomFiles(sim, 'letter', 2, 2_000))
+      const [state] = /docs@\S+/.exec((await host.cairn(`backup /docs --name docs ${flag}`)).stdout)!
+      await host.cairn(`pin add ${state}`)
+      await host.cairn(`pin add ${state} --title temp`)
+      await host.cairn('pin add temp --lifetime 1d')
+      assert.equal(await lifetimes(), { 'docs@': 0, '-': 0, temp: DAY })
+      await host.cairn('pin rm temp --permanent')
+      assert.equal(await lifetimes(), { 'docs@': 0, '-': 0 })
+      await host.cairn(`pin rm ${state} --permanent`)
+      assert.equal(await lifetimes(), { 'docs@': 0 })
+    })
+  )
+}
 
 pins('after a partition the longer lifetime wins, and a removal frees the space', () =>
   simulate(SEED, async (sim) => {

@@ -23,11 +23,11 @@ import { lazyTrash } from './lazy-trash.ts'
 import { nameDecryptor, withHiddenNames } from './names/encrypted-names.ts'
 import { type RefKey, verifies } from './names/keys.ts'
 import { splitOwner } from './names/owners.ts'
-import { createPins } from './names/pins.ts'
+import { createPins, type PinAt } from './names/pins.ts'
 import { currentRef } from './names/read-before-update.ts'
 import { createRefs } from './names/refs.ts'
 import { replacedCounts, retainingRefs } from './names/replaced-versions.ts'
-import { keyAsTyped, type Meant, resolveArgument } from './names/resolve.ts'
+import { keyAsTyped, type Meant, resolveArgument, titledPin } from './names/resolve.ts'
 import { mayStartWithName } from './names/target.ts'
 import { createInvite } from './nodes/admission.ts'
 import { toDagStatus, toNodeInfo, toNodeStatus, toPeers } from './nodes/json.ts'
@@ -124,16 +124,19 @@ export function clientOver(
   )
   const decryptName = nameDecryptor(encryption.secrets)
   /** Resolves a text that may start with a name to a CID or `CID/path`. */
-  const locate = async (target: CID | string, signal?: AbortSignal): Promise<CID | string> => {
+  const locateWithPin = async (target: CID | string, signal?: AbortSignal) => {
     if (typeof target !== 'string' || isCidPath(target)) {
       lastRefName = undefined
       const stored = await storedPath(rootOf(target), pathOf(target), signal)
-      return stored === undefined ? target : [rootOf(target), ...stored].join('/')
+      return { where: stored === undefined ? target : [rootOf(target), ...stored].join('/') }
     }
-    const { root, path, key, ref } = await resolve(target, signal)
+    const meant = await resolve(target, signal)
+    const { root, path, key, ref } = meant
     lastRefName = ref && `${ref.owner}/${ref.hiddenAs ?? toRefName(ref.name)}`
-    return [root, ...(key === undefined ? path : [key])].join('/')
+    return { where: [root, ...(key === undefined ? path : [key])].join('/'), titled: titledPin(meant) }
   }
+  const locate = async (target: CID | string, signal?: AbortSignal): Promise<CID | string> =>
+    (await locateWithPin(target, signal)).where
   const storedPath = (root: CID, path: readonly string[], signal: AbortSignal | undefined) =>
     storedSpelling(root, path, (cid) => reader.fetchBlock(cid, { signal }))
   const resolve = async (target: string, signal: AbortSignal | undefined): Promise<Meant> => {
@@ -147,7 +150,12 @@ export function clientOver(
   const cidAt = async (target: CID | string, signal?: AbortSignal) =>
     reader.stored(await locate(target, signal), signal)
 
-  const pins = createPins(nodes, cidAt, encryption.secrets, reader)
+  const pinAt: PinAt = async (target, signal) => {
+    const { where, titled } = await locateWithPin(target, signal)
+    return { root: await reader.stored(where, signal), titled }
+  }
+
+  const pins = createPins(nodes, pinAt, encryption.secrets, reader)
   const retainedVersions = replacedCounts(pins.list)
   const deps: PutDependencies = {
     nodes,

@@ -1,5 +1,6 @@
 /** `cairn pin`: retain content by CID, optionally for a limited time. */
 import type { Pin } from '@cairn/client'
+import { titledPin } from '@cairn/client/internal'
 import { CairnError, hasOneOwner, isAutomaticPin, isRefName, omitUndefined } from '@cairn/core'
 import type { Command } from 'commander'
 import { count, duration, operand, plural, safe, size } from '../output/format.ts'
@@ -103,8 +104,9 @@ async function removePin(session: Session, what: string, command: Command): Prom
   const { out, signal } = session
   const flags = command.opts<RemovalFlags>()
   const client = await session.client()
-  const root = await client.content.locate(what, { signal })
-  const selection = { root, title: flags.title, all: flags.all }
+  const titled = titledPin(await client.content.resolve(what, { signal }))
+  const root = titled?.root ?? (await client.content.locate(what, { signal }))
+  const selection = { root, title: flags.title ?? titled?.name, all: flags.all }
   const pins = selectedPins(await client.pins.list({ cid: root, signal }), selection)
   if (pins.length === 0) {
     const error = noPinError(selection)

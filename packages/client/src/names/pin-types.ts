@@ -5,7 +5,10 @@ import type { Pin, Signalled } from '../nodes/types.ts'
 import type { RefOptions } from './ref-types.ts'
 
 export interface PinOptions {
-  /** The pin's label. Empty selects the unlabelled pin. The default is that one, or else the only one. */
+  /**
+   * The pin's label. Empty selects the unlabelled pin. The default is the label by which the content was
+   * given, or else the unlabelled pin, or else the only one.
+   */
   name?: string
   /** Encrypts the pin's label. The default for encrypted content. */
   hide?: boolean

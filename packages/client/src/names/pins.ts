@@ -17,9 +17,15 @@ export function isLinkPin({ lifetimeMs, name = '' }: Pick<Pin, 'lifetimeMs' | 'n
   return lifetimeMs > 0 && /^link( to |$)/.test(name)
 }
 
+/** The root that an argument stands for, and the pin whose title the argument is. */
+export type PinAt = (
+  target: CID | string,
+  signal?: AbortSignal
+) => Promise<{ root: CID; titled?: OpenedPin | undefined }>
+
 export function createPins(
   nodes: Nodes,
-  cidAt: (target: CID | string, signal?: AbortSignal) => Promise<CID>,
+  pinAt: PinAt,
   secrets: readonly Uint8Array[],
   reader: Pick<DecryptingReader, 'plaintextCid'>
 ): Pins {
@@ -45,8 +51,11 @@ export function createPins(
           if (matchesPinQuery(pin, query)) yield pin
         }
       }),
-    async add(target, { signal, hide, ...options } = {}) {
-      const root = await cidAt(target, signal)
+    async add(target, { signal, hide, ...requested } = {}) {
+      const { root, titled } = await pinAt(target, signal)
+      const isByTitle = requested.name === undefined && titled?.name !== undefined
+      const options = isByTitle ? { ...requested, name: titled.name } : requested
+      if (isByTitle) hide ??= titled.hiddenAs !== undefined
       const path = `/v1/pins/${root}`
       const { name = '' } = options
       const isHidden = name !== '' && (hide ?? (await isEncrypted(root, signal)))

@@ -3,11 +3,11 @@
  * contain slashes, like the path after it: an exact match wins, and otherwise the shortest existing prefix.
  */
 import { labelOfTitle, longTitleOf, stateTitles } from '@cairn/blocks'
-import { CairnError } from '@cairn/core'
+import { CairnError, isAutomaticPin } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import type { Pin } from '../nodes/types.ts'
 import { splitOwner } from './owners.ts'
-import type { Pins } from './pins.ts'
+import type { OpenedPin, Pins } from './pins.ts'
 import type { Refs, Resolved } from './refs.ts'
 
 export interface Meant {
@@ -41,6 +41,14 @@ export async function resolveArgument(
     if (titled === undefined) throw error
     return titled
   }
+}
+
+/**
+ * The pin that a change or removal means, if its argument was that pin's title. The title of a backup state
+ * or of another automatic pin stands only for its content, which may have a pin of the user's.
+ */
+export function titledPin({ pin, path }: Meant): OpenedPin | undefined {
+  return pin !== undefined && path.length === 0 && !isAutomaticPin(pin) ? pin : undefined
 }
 
 /** The text after the name in `target`, if it has slashes or dots that `path` has lost. */
