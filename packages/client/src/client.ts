@@ -130,10 +130,10 @@ export function clientOver(
       const stored = await storedPath(rootOf(target), pathOf(target), signal)
       return { where: stored === undefined ? target : [rootOf(target), ...stored].join('/') }
     }
-    const meant = await resolve(target, signal)
-    const { root, path, key, ref } = meant
+    const resolved = await resolve(target, signal)
+    const { root, path, key, ref } = resolved
     lastRefName = ref && `${ref.owner}/${ref.hiddenAs ?? toRefName(ref.name)}`
-    return { where: [root, ...(key === undefined ? path : [key])].join('/'), titled: titledPin(meant) }
+    return { where: [root, ...(key === undefined ? path : [key])].join('/'), titled: titledPin(resolved) }
   }
   const locate = async (target: CID | string, signal?: AbortSignal): Promise<CID | string> =>
     (await locateWithPin(target, signal)).where
