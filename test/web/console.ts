@@ -481,4 +481,31 @@ test('a large bucket is listed by pages and searched by prefix, without reading 
     })
   }))
 
+test('many pins are drawn by pages, after the named items, and the filter finds any of them', () =>
+  withServedNode(async ({ client, signIn }) => {
+    const cids: string[] = []
+    for (let at = 0; at < 510; at += 30) {
+      const puts = await Promise.all(Array.from({ length: 30 }, (_, i) => client.put(`value ${at + i}`)))
+      cids.push(...puts.map(({ cid }) => `${cid}`))
+    }
+    await client.put('notes', { name: 'zebra.txt' })
+    await inBrowser(await signIn(), async ({ page }) => {
+      const shown = () => page.locator('a.name').allTextContents()
+      await goTo(page, 'Files')
+      await page.getByText('Show more').waitFor()
+      const first = await shown()
+      assert.equal([first.length, first[0]], [500, 'zebra.txt'])
+      await page.getByLabel('Select all').check()
+      await page.getByText('500 selected').waitFor()
+      await page.getByLabel('Clear the selection').click()
+      const hidden = cids.find((cid) => !first.includes(cid)) as string
+      await page.locator('[type=search]').fill(hidden)
+      await page.locator('a.name', { hasText: hidden }).waitFor()
+      await page.locator('[type=search]').fill('')
+      await page.getByText('Show more').click()
+      await gone(page.getByText('Show more'))
+      assert.is((await shown()).length, cids.length + 1)
+    })
+  }))
+
 test.run()

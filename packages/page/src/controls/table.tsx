@@ -17,6 +17,8 @@ export interface Row {
   href: string
   icon: ComponentChildren
   isFolder?: boolean
+  /** Its name is only an identifier, so it follows the others in the order of names. */
+  isUnnamed?: boolean
   size?: number | undefined
   modifiedMs?: number | undefined
   /** Shown below the name. */
@@ -36,6 +38,8 @@ export interface TableProps<T extends Row> {
   prefersGrid?: boolean
   /** Replaces the filter, for a list that is not loaded completely. */
   onSearch?: ((prefix: string) => void) | undefined
+  /** Rows that are added at a time, because a thousand take a second to draw. Only those can be selected. */
+  pageRows?: number
 }
 
 type Order = { by: 'name' | 'size' | 'modifiedMs'; sign: 1 | -1 }
@@ -43,18 +47,21 @@ type Order = { by: 'name' | 'size' | 'modifiedMs'; sign: 1 | -1 }
 function sorted<T extends Row>(rows: readonly T[], { by, sign }: Order): T[] {
   const compare = (a: T, b: T) =>
     (by === 'name' ? 0 : (a[by] ?? 0) - (b[by] ?? 0)) || naturalOrder(a.name, b.name)
-  return rows.toSorted((a, b) => Number(b.isFolder ?? 0) - Number(a.isFolder ?? 0) || sign * compare(a, b))
+  const groupOf = ({ isUnnamed, isFolder }: T) => (by === 'name' && isUnnamed ? 2 : isFolder ? 0 : 1)
+  return rows.toSorted((a, b) => groupOf(a) - groupOf(b) || sign * compare(a, b))
 }
 
 export function Table<T extends Row>(props: TableProps<T>) {
-  const { actionsOf, onSearch, tile, columns = {} } = props
+  const { actionsOf, onSearch, tile, columns = {}, pageRows = Number.POSITIVE_INFINITY } = props
   const card = useRef<HTMLDivElement>(null)
   const [filter, setFilter] = useState('')
   const [order, setOrder] = useState<Order>({ by: 'name', sign: 1 })
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set())
   const [isGrid = props.prefersGrid, setGrid] = useState<boolean>()
+  const [pages, setPages] = useState(1)
   const matches = ({ name }: T) => searchable(name).includes(searchable(filter))
-  const rows = sorted(props.rows.filter(matches), order)
+  const matching = sorted(props.rows.filter(matches), order)
+  const rows = matching.slice(0, pages * pageRows)
   const selected = rows.filter(({ key }) => chosen.has(key))
   const select = (some: readonly T[]): void => setChosen(new Set(some.map(({ key }) => key)))
   const toggle = (row: T) =>
@@ -186,6 +193,16 @@ export function Table<T extends Row>(props: TableProps<T>) {
             ))}
           </tbody>
         </table>
+      )}
+      {rows.length < matching.length && (
+        <div class="toolbar">
+          <button type="button" onClick={() => setPages(pages + 1)}>
+            Show more
+          </button>
+          <span class="soft small">
+            Selection covers the {rows.length} entries shown. Sort or filter to find the others.
+          </span>
+        </div>
       )}
     </div>
   )

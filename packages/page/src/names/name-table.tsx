@@ -10,7 +10,7 @@ import { Empty, Loading } from '../controls/layout.tsx'
 import { available } from '../controls/menu.tsx'
 import { type Row, Table, type TableProps } from '../controls/table.tsx'
 import { showHolders } from '../network/holders.tsx'
-import { RAW_CODEC } from '../state/listing.ts'
+import { PAGE_ENTRIES, RAW_CODEC } from '../state/listing.ts'
 import { hasMorePins, listed, lockedByWriter, type NameEntry, names, namesError } from '../state/names.ts'
 import { encryptionKey, isOwner, node } from '../state/state.ts'
 import { connected, reader } from '../state/unlock.ts'
@@ -77,6 +77,10 @@ function versionOf({ key, root, ref, putMs = 0 }: NameEntry): string {
 const replacedMsOf = ({ ref }: NameEntry): number | undefined =>
   facetsOf(ref?.metadata).replaced?.timeMs || undefined
 
+/** Until the type is known, a name with an extension is taken for a file. */
+const mayBeFolder = ({ root, name }: NameEntry): boolean =>
+  root.code !== RAW_CODEC && !/\.\w{1,5}$/.test(name)
+
 export function NameTable({ section, remarkOf, ...table }: Props) {
   const entries = listed.value.filter((entry) => entry.section === section)
   const inspected = entries.slice(0, INSPECTED_MAX)
@@ -89,11 +93,11 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
   )
   if (names.value === undefined) return namesError.value === undefined ? <Loading /> : null
   const rows = entries.map((entry): NameRow => {
-    // Until the type is known, a name with an extension is taken for a file.
-    const known = { isFolder: !/\.\w{1,5}$/.test(entry.name), ...details?.get(entry.key) }
+    const known = { isFolder: mayBeFolder(entry), ...details?.get(entry.key) }
     return {
       ...entry,
       ...known,
+      isUnnamed: entry.pin !== undefined && !entry.pin.name,
       href: hashOf(entry.route),
       icon: iconOf(section, { ...entry, ...known }),
       size: known.plainBytes ?? entry.bytes ?? known.usage?.bytes,
@@ -115,7 +119,13 @@ export function NameTable({ section, remarkOf, ...table }: Props) {
   const isLocked = lockedByWriter.value.size > 0
   return (
     <>
-      <Table {...table} empty={isLocked ? NOTHING_READABLE : table.empty} rows={rows} actionsOf={actionsOf} />
+      <Table
+        {...table}
+        empty={isLocked ? NOTHING_READABLE : table.empty}
+        rows={rows}
+        pageRows={PAGE_ENTRIES}
+        actionsOf={actionsOf}
+      />
       {isLocked && <UnlockBanner />}
       {section === 'Files' && hasMorePins.value && (
         <p class="soft small">There are too many items to show them all, here and among the share links.</p>
