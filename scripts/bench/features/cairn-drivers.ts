@@ -49,7 +49,7 @@ export async function startCairn(folder: string, daemons: Daemons, setup: CairnS
     }),
     'library-bucket': objectDriver(bucketStore(client)),
     s3: objectDriver(s3Store(endpoint)),
-    web: webDriver(() => cairn('open', '--no-browser'))
+    web: webDriver(() => cairn('open', '--no-browser'), setup)
   }
   return encrypt ? drivers : { ...drivers, ...httpDrivers(url, `http://${files}`, token) }
 }

@@ -9,8 +9,8 @@ import type { Driver, Trial } from './trial.ts'
 
 const STEP_TIMEOUT_MS = 600_000
 
-/** @param signInUrl returns a new one */
-export function webDriver(signInUrl: () => Promise<string>): Driver {
+/** @param signInUrl returns a new one, which also unlocks if the node encrypts */
+export function webDriver(signInUrl: () => Promise<string>, { encrypt }: { encrypt: boolean }): Driver {
   return async (trial) => {
     const executablePath = browserHere()
     if (executablePath === undefined) throw new Error('the rows of the web UI need Chromium')
@@ -18,7 +18,9 @@ export function webDriver(signInUrl: () => Promise<string>): Driver {
     try {
       const page = await browser.newPage()
       page.setDefaultTimeout(STEP_TIMEOUT_MS)
-      await page.goto(await signInUrl())
+      const url = await signInUrl()
+      // An upload before the unlock would ask for the phrase.
+      await Promise.all([page.goto(url), encrypt && page.waitForResponse('**/v1/wrapping-key')])
       await goTo(page, 'Files')
       await upload(page, trial)
       await download(page, trial)

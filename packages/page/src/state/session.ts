@@ -197,9 +197,12 @@ async function loadRights(token: string): Promise<void> {
     })
   }
   if (loaded.may.length === 0) return
-  await unlockIfRemembered().then(loadNames, (error: Error) => {
-    signInError.value = `encrypted files stay locked: ${error.message}`
-  })
+  try {
+    await unlockIfRemembered()
+    void loadNames() // a long list must not delay the unlock by a sign-in link
+  } catch (error) {
+    signInError.value = `encrypted files stay locked: ${(error as Error).message}`
+  }
 }
 
 function restartPolling(): void {
