@@ -11,6 +11,7 @@ import {
   cidOf,
   countersChange,
   createExpirySearch,
+  createMemoryTables,
   dagBlocks,
   decodeCounters,
   EMPTY_FILE,
@@ -19,15 +20,12 @@ import {
   fileBlocks,
   keyOf,
   linked,
-  type MemoryTable,
-  memoryTableOf,
   NO_USAGE,
   type ObjectChange,
   pageOf,
   type StoredObject,
   sealBucket,
   sealFile,
-  snapshotWith,
   transact,
   treeBlocks,
   treeOfBase,
@@ -35,6 +33,7 @@ import {
   withoutBase,
   writeBucket
 } from '@cairn/blocks'
+import type { LogEntry } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
@@ -181,12 +180,15 @@ property(
   'the memory table of a log and the usage counters agree with the files',
   async (steps, store, random) => {
     await store.commit(await built([countersChange({ usage: NO_USAGE }, EMPTY_FILE)]))
-    let table = memoryTableOf([])
-    const snapshot = () => snapshotWith(table, store.root, store.get)
+    const snapshotWith = createMemoryTables()
+    const log = { id: 'log', folded: 0, entries: [] as LogEntry<readonly ObjectChange[]>[] }
+    const snapshot = (length = log.entries.length) =>
+      snapshotWith({ ...log, entries: log.entries.slice(0, length) }, store.root, store.get)
     for (const [before, after] of steps) {
       const { changes } = await transact(snapshot(), [changesOf(before, after)], 0)
-      const entries = [...table.entries, { changes }] as MemoryTable['entries'][number][]
-      const checkpoint = entries.splice(0, random.pick([0, 0, random.below(entries.length)]))
+      log.entries.push({ changes } as (typeof log.entries)[number])
+      const checkpoint = log.entries.splice(0, random.pick([0, 0, random.below(log.entries.length)]))
+      log.folded += checkpoint.length
       await store.commit(
         await applyChanges(
           store.root,
@@ -194,8 +196,11 @@ property(
           store.get
         )
       )
-      table = memoryTableOf(entries, table)
       checkListing(await snapshot().page(ALL), after)
+      const earlier = snapshot(log.entries.length - 1)
+      checkListing(await earlier.page(ALL), before)
+      for (const key of Object.keys({ ...before, ...after }))
+        assert.is((await earlier.get(key))?.size, before[key]?.length)
       const contents = Object.values(after)
       const usage = { ...NO_USAGE, objects: contents.length, bytes: Buffer.concat(contents).length }
       assert.equal(decodeCounters(await snapshot().get(USAGE_KEY))?.usage, usage)

@@ -101,6 +101,7 @@ export {
   type LogTail,
   type LogTraits,
   lastIndex,
+  type OpenLog,
   PIPELINE_ENTRIES_MAX,
   type StoredReplica
 } from './buckets/log/ports.ts'

@@ -10,6 +10,7 @@ import {
   type BucketSnapshot,
   bucketOver,
   ciphertextIn,
+  createMemoryTables,
   encryptedRoot,
   FOLD_KEY,
   type GetBlock,
@@ -21,8 +22,6 @@ import {
   isStepChange,
   linked,
   lostRangesOf,
-  type MemoryTable,
-  memoryTableOf,
   type ObjectChange,
   objectReader,
   openPart,
@@ -31,7 +30,6 @@ import {
   readNode,
   recordCids,
   sealBucket,
-  snapshotWith,
   writeBucket
 } from '@cairn/blocks'
 import {
@@ -54,9 +52,6 @@ const LEAF_CACHE_BYTES_MAX = 8 * 1024 * 1024
 
 /** Buckets whose recent commits are counted. */
 const ACTIVITIES_MAX = 1_000
-
-/** Buckets whose memory table is cached, at up to a few MiB each. */
-const TABLES_MAX = 16
 
 /** Limit on cached overlay roots. */
 const OVERLAYS_MAX = 100
@@ -114,7 +109,7 @@ export function createBucketTrees(
   mayDefer: () => boolean = () => false
 ): BucketTrees {
   const activities = createLru<string, Activity>({ max: ACTIVITIES_MAX })
-  const tables = createLru<string, MemoryTable>({ max: TABLES_MAX })
+  const snapshotWith = createMemoryTables()
   /** The encryption key of each decrypted node, by its plain bytes. */
   const secretByNode = new WeakMap<Uint8Array, Uint8Array>()
   const nodes = createLru<string, Uint8Array>({ max: NODE_CACHE_BYTES_MAX, weigh: ({ length }) => length })
@@ -190,14 +185,12 @@ export function createBucketTrees(
       const first = await getBlock(signal)(ref.root)
       const get = getBlock(signal)
       if (ref.log !== undefined && ref.log.entries.length > 0) {
-        const table = memoryTableOf(ref.log.entries, tables.get(ref.name))
-        tables.set(ref.name, table)
         const { name, root } = ref
         return {
           name,
           root,
           getBlock: get,
-          ...snapshotWith(table, root, get),
+          ...snapshotWith(ref.log, root, get),
           isOverBase: false,
           secret: undefined
         }

@@ -7,21 +7,20 @@ import {
   type Block,
   type BucketSnapshot,
   cidOf,
+  createMemoryTables,
   emptyBucket,
   emptyEncryptedBucket,
   linked,
-  memoryTableOf,
   type ObjectChange,
   openPart,
   type RequestedChange,
   SECRET_BYTES,
   sealBucket,
   sealFile,
-  snapshotWith,
   transact,
   writeBucket
 } from '@cairn/blocks'
-import type { LogEntry, PreparedCommit } from '@cairn/core'
+import type { LogEntry, OpenLog, PreparedCommit } from '@cairn/core'
 import type { KeyChange } from './model.ts'
 
 export type Cid = Block['cid']
@@ -40,8 +39,10 @@ type Entries = readonly LogEntry<readonly ObjectChange[]>[]
 
 export interface Version {
   readonly root: Cid
-  readonly log?: { readonly entries: Entries }
+  readonly log?: OpenLog<readonly ObjectChange[]>
 }
+
+const NO_LOG = { name: '', id: '', folded: 0, entries: [] }
 
 export interface Content {
   readonly empty: Tree
@@ -106,7 +107,8 @@ export async function createContent(kind: BucketKind): Promise<Content> {
     key: `\0filler${i}`,
     object: objectOf('1')
   }))
-  const snapshot = ({ root, log }: Version) => snapshotWith(memoryTableOf(log?.entries ?? []), root, getBlock)
+  const snapshotWith = createMemoryTables()
+  const snapshot = ({ root, log = NO_LOG }: Version) => snapshotWith(log, root, getBlock)
   return {
     empty: { root: kind === 'large' ? await write(first, filler) : first, requests: [] },
     rootOf: (bytes) => blockAt(bytes).cid,
