@@ -162,7 +162,7 @@ async function withBucketVerdict(
     const settings = await unsignedSettings({ ...target, signal: request.signal })
     return settings ? await judgeBy(bucketStatements(settings), request, permission, target) : own
   }
-  // The commit of an optimistic put checks that there is no Deny.
+  // The commit of an optimistic write checks that there is no Deny.
   if (request.known || (POLICY_MANAGEMENT.includes(permission) && limitsOf(access).length === 0)) return own
   const denials = bucketDenials(await settingsIfAny(target))
   return denials.length > 0 && (await judgeBy(denials, request, permission, target)) === 'deny' ? 'deny' : own

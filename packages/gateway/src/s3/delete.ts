@@ -30,17 +30,24 @@ interface Target {
   modified: string | undefined
 }
 
-export async function deleteObject(request: S3Request): Promise<void> {
+function targetOf(request: S3Request): Target {
   const etag = headerOf(request, 'if-match')
-  const versionId = queryValue(request, 'versionId')
-  const markerId = await remove(request, {
+  return {
     key: request.key,
-    versionId,
+    versionId: queryValue(request, 'versionId'),
     etag: etag && plainEtag(etag),
     size: headerOf(request, 'x-amz-if-match-size'),
     modified: headerOf(request, 'x-amz-if-match-last-modified-time')
-  })
-  setVersionHeader(request, markerId ?? versionId)
+  }
+}
+
+/** Whether a DeleteObject has neither a version id nor a condition. */
+export const isPlainDelete = (request: S3Request): boolean => isPlain(targetOf(request))
+
+export async function deleteObject(request: S3Request): Promise<void> {
+  const target = targetOf(request)
+  const markerId = await remove(request, target)
+  setVersionHeader(request, markerId ?? target.versionId)
   if (markerId !== undefined) request.res.setHeader(MARKER_HEADER, 'true')
   sendEmpty(request, 204)
 }

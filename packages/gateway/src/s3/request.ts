@@ -50,7 +50,7 @@ export interface S3Request extends Address {
   req: IncomingMessage
   res: ServerResponse
   signed: Signed
-  /** Set if a put relies on the node's last known state of the bucket, without having asked a quorum. */
+  /** Set if a write relies on the node's last known state of the bucket, without having asked a quorum. */
   known: { hasLifecycle: boolean; checksQuota: boolean; target?: UploadTarget } | undefined
   operation: { name: string; permission: Permission; query?: readonly string[] }
   /** The bucket as the request first saw it. @throws CairnError NOT_FOUND */

@@ -214,4 +214,31 @@ trips(
   })
 )
 
+trips(
+  'a DELETE makes no read, but obeys a new Deny, and an exposed key cannot delete in an encrypted bucket',
+  served(async ({ node, clientOf, reads, buckets }) => {
+    const remove = (Key: string, exposed = true) => codeOf(clientOf(exposed).deleteObject({ Bucket, Key }))
+    const put = (Key: string) => clientOf(false).putObject({ Bucket, Key, Body: 'a' })
+    await node.buckets.create(Bucket)
+    await put('a')
+    assert.equal([await remove('a'), reads], ['none', []])
+
+    buckets.knownPlain = async () => ({ ...NO_RULES, uploadTarget: () => undefined })
+    await node.buckets.remove(Bucket)
+    await node.buckets.create(Bucket, { encrypt: true })
+    await put('a')
+    assert.is(await remove('a'), 'AccessDenied')
+    assert.ok(await node.buckets.get(Bucket, 'a'))
+    assert.is(await remove('a', false), 'none')
+
+    await node.buckets.remove(Bucket)
+    await node.buckets.create(Bucket)
+    await put('a')
+    const statement = { Effect: 'Deny', Action: 's3:DeleteObject', Resource: 'arn:aws:s3:::photos/*' }
+    await node.buckets.updateSettings(Bucket, () => ({ policy: policyOf(statement) }))
+    assert.is(await remove('a'), 'AccessDenied')
+    assert.ok(await node.buckets.get(Bucket, 'a'))
+  })
+)
+
 trips.run()

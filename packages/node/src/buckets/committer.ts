@@ -167,6 +167,8 @@ async function prepare(
 
 /** The bucket may have been re-created since the file was stored. That must not fail the other callers. */
 function encryptionMismatch({ secret }: BucketTree, changes: Request): CairnError | undefined {
+  if (secret !== undefined && changes.some(({ object, optimistic }) => optimistic && object === undefined))
+    return new CairnError('BAD_REQUEST', 'nothing was deleted: the bucket was re-created with encryption')
   const found = changes.find(({ object }) => object && isEncrypted(object.cid) !== (secret !== undefined))
   if (found === undefined) return undefined
   const file = `the file for ${JSON.stringify(found.key)}`

@@ -1,12 +1,14 @@
 /**
- * Admission of PutObject and UploadPart without a quorum read. The node assumes that the bucket is plain, as
- * in its last known state, and has no binding settings. The commit refuses the write if either is wrong.
+ * Admission of PutObject, UploadPart and DeleteObject without a quorum read. The node assumes that the bucket
+ * is plain, as in its last known state, and has no binding settings. The commit refuses the write if either
+ * is wrong.
  */
 import { hasBindingSettings } from '@cairn/blocks'
 import { CairnError, createLru, type Lru } from '@cairn/core'
 import { type Buckets, type Change, type Files, INLINE_FILE_BYTES_MAX } from '@cairn/node'
 import { authorizeRequest } from './authorization.ts'
 import { declaredLength } from './body.ts'
+import { isPlainDelete } from './delete.ts'
 import { ENCRYPTION_HEADER } from './encryption.ts'
 import { S3Error } from './errors.ts'
 import { COPY_READ } from './objects.ts'
@@ -16,7 +18,7 @@ import { settingsIfAny, settingsOf } from './shared-snapshot.ts'
 /** Buckets that a server remembers to have binding settings. */
 const BOUND_MAX = 10_000
 
-/** The buckets whose commits have refused an optimistic write. Their puts read the settings first. */
+/** The buckets whose commits have refused an optimistic write. Their writes read the settings first. */
 export type BoundBuckets = Lru<string, true>
 
 export const createBoundBuckets = (): BoundBuckets => createLru({ max: BOUND_MAX })
@@ -33,7 +35,7 @@ export async function authorizeOptimistically(request: S3Request, bound: BoundBu
   }
   const change: Buckets['change'] = async (name, changes) => {
     const [only, more] = changes
-    if (only === undefined || more !== undefined) throw new RangeError('a put is one change')
+    if (only === undefined || more !== undefined) throw new RangeError('an optimistic write is one change')
     try {
       return await s3.buckets.change(name, [Object.assign({ optimistic: true }, only)])
     } catch (error) {
@@ -51,6 +53,7 @@ async function writeAfterReading(request: S3Request, change: Change, bound: Boun
   const settings = await settingsOf(request)
   if (hasBindingSettings(settings)) bound.set(bucket, true)
   await authorizeRequest(request)
+  if (change.object === undefined) return await s3.buckets.change(bucket, [change])
   const files = await s3.buckets.encrypted(bucket)
   if (files !== undefined) return await writeEncrypted(request, files, change)
   if (settings.defaultEncryption === undefined) return await s3.buckets.change(bucket, [change])
@@ -61,17 +64,23 @@ async function writeAfterReading(request: S3Request, change: Change, bound: Boun
 }
 
 async function knownState(request: S3Request): Promise<S3Request['known']> {
-  const { s3, bucket, operation, req } = request
+  const { s3, bucket, req } = request
   if (ENCRYPTION_HEADER in req.headers || request.signed.accessKeyId === undefined) return undefined
-  const isPut =
-    operation.name === 'UploadPart' ? s3.recentUploads.get(request) : operation.name === 'PutObject'
-  const known = isPut ? await s3.buckets.knownPlain?.(bucket) : undefined
+  const known = isBlindWrite(request) ? await s3.buckets.knownPlain?.(bucket) : undefined
   if (known === undefined) return undefined
   const { hasLifecycle, mayHaveQuota, inlinedBytesMax = INLINE_FILE_BYTES_MAX } = known
   // An early refusal would save a small body nothing.
-  if (declaredLength(req) <= inlinedBytesMax) return { hasLifecycle, checksQuota: false }
+  if (req.method === 'DELETE' || declaredLength(req) <= inlinedBytesMax)
+    return { hasLifecycle, checksQuota: false }
   const target = known.uploadTarget()
   return target && { hasLifecycle, checksQuota: mayHaveQuota, target }
+}
+
+/** Whether the request reads nothing of the bucket, so that its commit decides its whole outcome. */
+function isBlindWrite(request: S3Request): boolean {
+  const { name } = request.operation
+  if (name === 'UploadPart') return request.s3.recentUploads.get(request) !== undefined
+  return name === 'PutObject' || (name === 'DeleteObject' && isPlainDelete(request))
 }
 
 function writeEncrypted({ s3, bucket, signal }: S3Request, files: Files, change: Change) {
