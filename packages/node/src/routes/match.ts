@@ -15,26 +15,36 @@ export function matchRoute<R extends Route>(
 ): Match<R> | { methods: string[] } {
   const wanted = method === 'HEAD' ? 'GET' : method
   const methods: string[] = []
+  const segments = path.split('/')
   for (const route of routes) {
-    const params = matchPath(route.path, path)
-    if (params === undefined) continue
-    if (route.method === wanted) return { route, params }
+    const pattern = patternOf(route)
+    if (!matches(pattern, segments)) continue
+    if (route.method === wanted) return { route, params: paramsOf(pattern, segments) }
     methods.push(...(route.method === 'GET' ? ['GET', 'HEAD'] : [route.method]))
   }
   return { methods }
 }
 
-function matchPath(pattern: string, path: string): Record<string, string> | undefined {
-  const names = pattern.split('/')
-  const segments = path.split('/')
-  const takesRest = names.at(-1)?.startsWith('*') === true && segments.length > names.length
-  if (takesRest) segments.push(segments.splice(names.length - 1).join('/'))
-  if (names.length !== segments.length) return undefined
+/** The segments of each route's path. Every request is compared with about a hundred of them. */
+const patterns = new WeakMap<Route, readonly string[]>()
+
+function patternOf(route: Route): readonly string[] {
+  return patterns.getOrInsertComputed(route, () => route.path.split('/'))
+}
+
+const isParameter = (name: string): boolean => name[0] === ':' || name[0] === '*'
+
+function matches(pattern: readonly string[], segments: readonly string[]): boolean {
+  const takesRest = segments.length > pattern.length && pattern.at(-1)?.[0] === '*'
+  if (segments.length !== pattern.length && !takesRest) return false
+  return pattern.every((name, i) => name === segments[i] || isParameter(name))
+}
+
+function paramsOf(pattern: readonly string[], segments: readonly string[]): Record<string, string> {
   const params: Record<string, string> = {}
-  for (const [i, name] of names.entries()) {
-    const segment = segments[i] as string
-    if (/^[:*]/.test(name)) params[name.slice(1)] = decoded(segment)
-    else if (name !== segment) return undefined
+  for (const [i, name] of pattern.entries()) {
+    if (!isParameter(name)) continue
+    params[name.slice(1)] = decoded(name[0] === '*' ? segments.slice(i).join('/') : (segments[i] as string))
   }
   return params
 }
