@@ -63,6 +63,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/names/state-pins.ts',
     'node/routes/batches.ts',
     'node/routes/buckets.ts',
+    'node/routes/small-writes.ts',
     'node/upload.ts'
   ],
   'times and ages that are shown to people': [

@@ -14,7 +14,7 @@ import { getFile, locate, READ_AHEAD_BLOCKS, streamOf, treeFrom, walkFrom } from
 import { storedSpelling } from './download/unicode-paths.ts'
 import { createDecryptingReader, isEncryptedRoot, isStored } from './encryption/decrypting-reader.ts'
 import type { Encryption } from './encryption/encryption.ts'
-import { bucketWithBlocks } from './lazy-blocks.ts'
+import { bucketsWithBlocks } from './lazy-blocks.ts'
 import { lazyBlocksByUrl } from './lazy-by-url.ts'
 import { lazyHistory } from './lazy-history.ts'
 import { lazyMirrors } from './lazy-mirrors.ts'
@@ -209,7 +209,7 @@ export function clientOver(
       }
     },
     refs: { ...userRefs, ...lazyHistory({ refs: userRefs, pins, trash, fetchBlock, contents }) },
-    bucket: (name) => bucketWithBlocks({ ...deps, refs: readable }, name),
+    bucket: bucketsWithBlocks({ ...deps, refs: readable }),
     trash,
     mirrors: lazyMirrors(nodes, refs, { key, secrets: encryption.secrets }),
     async kept(name, options = {}) {

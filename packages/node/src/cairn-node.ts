@@ -21,7 +21,7 @@ import { serveReplicaLookup } from './blocks/replica-lookup.ts'
 import { checkServed } from './blocks/serving-policy.ts'
 import { createBuckets } from './buckets/buckets.ts'
 import { startCredentialCopy } from './buckets/credential-copy.ts'
-import { countBlockCopies } from './claims/block-copies.ts'
+import { completeCopies, holdersOfBlocks } from './claims/block-copies.ts'
 import { createFiles } from './files/files.ts'
 import { startPoolReviews } from './fsck/pool-schedule.ts'
 import { serveFsck } from './fsck/rpc.ts'
@@ -146,7 +146,9 @@ export function createCairnNode(shell: Shell, lifecycle: Lifecycle): CairnNode {
       shell.recordForeground()
       return await shell.reads.stored(cid, options)
     },
-    countCopies: (cids, replicas) => countBlockCopies(shell, cids, replicas),
+    countCopies: async (cids, replicas) =>
+      (await holdersOfBlocks(shell, cids, replicas)).map(({ length }) => length),
+    completeCopies: (blocks, replicas) => completeCopies(shell, blocks, replicas),
     treeCache: {
       isEnabled: shell.treeCache.isEnabled,
       addEncrypted: (blocks) => shell.treeCache.add(blocks.map((bytes) => ({ cid: cidOf(bytes), bytes })))

@@ -35,6 +35,9 @@ const TINY_BYTES_MAX = 2 * 1024
 const SAMPLE_BYTES = 64 * 1024
 const SAMPLES = 3
 
+/** Shared, because its stack trace would cost more than the digests of a small file. */
+const CLOSED = new CairnError('INTERNAL', 'the digester was closed')
+
 let costs: ReadonlyMap<DigestName, number> | undefined
 
 function measureCosts(): ReadonlyMap<DigestName, number> {
@@ -90,7 +93,7 @@ class ThreadDigester implements Digester {
   readonly #names: readonly DigestName[]
   /** Acquired lazily. Until then, short input stays in `#smallBuffer`. */
   #threads: DigestThreads | undefined
-  #smallBuffer = new Uint8Array(SMALL_BUFFER_BYTES)
+  #smallBuffer: Uint8Array = Buffer.allocUnsafeSlow(SMALL_BUFFER_BYTES)
   /** Which pieces of the ring are being hashed. */
   readonly #busy = new Array<boolean>(PIECES).fill(false)
   #workers: { worker: HashWorker; names: readonly DigestName[] }[] = []
@@ -145,7 +148,7 @@ class ThreadDigester implements Digester {
     const threads = this.#threads
     const isReusable =
       this.#failure === undefined && this.#workers.every(({ worker }) => worker.pending === 0)
-    this.#fail(new CairnError('INTERNAL', 'the digester was closed'))
+    this.#fail(CLOSED)
     this.#threads = undefined // a late update must not write to the next digester's ring
     if (threads !== undefined) await (isReusable ? releaseThreads(threads) : threads.pool.close())
   }

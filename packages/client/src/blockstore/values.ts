@@ -2,24 +2,16 @@
  * Batched access to the values of a bucket. One request serves many keys of a plain bucket in a private
  * network. Large values, and writes to any other bucket, take the bucket's calls for single keys.
  */
-import {
-  BATCH_KEYS_MAX,
-  BATCH_VALUE_BYTES_MAX,
-  checkReadableObject,
-  cidOf,
-  objectReader,
-  parseCid,
-  textOfCid
-} from '@cairn/blocks'
+import { BATCH_KEYS_MAX, BATCH_VALUE_BYTES_MAX, checkReadableObject, cidOf, textOfCid } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { getFile } from '../download/get.ts'
+import { batched } from '../nodes/batching.ts'
 import { jsonPost } from '../nodes/nodes.ts'
 import type { BucketDependencies } from '../upload/bucket.ts'
 import { createBucketReads } from '../upload/bucket-reads.ts'
-import { type Found, openTree } from '../upload/bucket-tree.ts'
+import type { Found } from '../upload/bucket-tree.ts'
 import type { Bucket } from '../upload/bucket-types.ts'
-import { batched } from './batching.ts'
 
 /** Concurrent writes of single keys. Each put is an upload, of which a node admits 64. */
 const SINGLE_WRITES_MAX = 16
@@ -41,48 +33,18 @@ export interface Values {
   delete(key: string, signal: Signal): Promise<void>
 }
 
-/** `bytes` is in base64, and not verified yet. */
-type Entry = Found & { bytes?: string }
-
-interface BatchResponse {
-  kind: string
-  entries?: (Omit<Entry, 'cid'> & { cid: string })[]
-}
-
 export function createValues(deps: BucketDependencies, name: string, bucket: Bucket): Values {
-  const { nodes, refs, encryption, reader } = deps
-  const reads = createBucketReads(deps, name)
+  const { nodes, reader } = deps
+  const { info, infoWithBytes, mayShowToNode } = createBucketReads(deps, name)
   const path = `/v1/buckets/${encodeURIComponent(toRefName(name))}/batch`
 
-  /** Undefined unless the bucket is plain. No node may see the keys and values that a client encrypts. */
-  async function askNode(action: string, body: object, signal: AbortSignal) {
-    if ((await refs.sharedOwner?.(signal)) === undefined) return undefined
-    const mayEncrypt = encryption.secrets.length > 0 || encryption.byDefault === true
-    if (mayEncrypt && (await reads.kind(signal)) !== 'plain') return undefined
+  /** False unless the bucket is plain. */
+  async function askNode(action: 'put' | 'delete', body: object, signal: AbortSignal): Promise<boolean> {
+    if (!(await mayShowToNode(signal))) return false
     // A frozen node could apply a deletion late, after the block has been put again.
     const call = { ...jsonPost(`${path}/${action}`, body, signal), repeatable: action !== 'delete' }
-    const response = (await nodes.anyJson(call)) as BatchResponse
-    return response.kind === 'plain' ? response : undefined
+    return ((await nodes.anyJson(call)) as { kind: string }).kind === 'plain'
   }
-
-  async function lookUp(keys: readonly string[], withBytes: boolean, signal: AbortSignal) {
-    const entries = (await askNode('get', { keys: [...new Set(keys)], withBytes }, signal))?.entries
-    if (entries !== undefined) {
-      const byKey = new Map(entries.map((entry) => [entry.key, { ...entry, cid: parseCid(entry.cid) }]))
-      return keys.map((key) => byKey.get(key))
-    }
-    const tree = await openTree(deps, name, { signal })
-    const objects = tree && objectReader(tree.root, tree.get)
-    return await Promise.all(keys.map((key) => objects?.get(key)))
-  }
-
-  const lookups = (withBytes: boolean) =>
-    batched<string, Entry | undefined>({
-      itemsMax: BATCH_KEYS_MAX,
-      send: (keys, signal) => lookUp(keys, withBytes, signal)
-    })
-  const info = lookups(false)
-  const infoWithBytes = lookups(true)
 
   /** This and the next resolve to false if the bucket takes no batches. */
   const putInBatch = batched<Value, boolean>({
@@ -94,7 +56,7 @@ export function createValues(deps: BucketDependencies, name: string, bucket: Buc
         cid: textOfCid(cid.bytes),
         bytes: bytes.toBase64()
       }))
-      const isDone = (await askNode('put', { values }, signal)) !== undefined
+      const isDone = await askNode('put', { values }, signal)
       return batch.map(() => isDone)
     }
   })
@@ -102,7 +64,7 @@ export function createValues(deps: BucketDependencies, name: string, bucket: Buc
     itemsMax: BATCH_KEYS_MAX,
     async send(batch, signal) {
       const keys = batch.map(({ key, modifiedMs = 0 }) => ({ key, modifiedMs }))
-      const isDone = (await askNode('delete', { keys }, signal)) !== undefined
+      const isDone = await askNode('delete', { keys }, signal)
       return batch.map(() => isDone)
     }
   })

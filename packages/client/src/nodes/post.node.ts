@@ -27,8 +27,9 @@ const HEAD_END = '\r\n\r\n'
 const ONE_LINE = /^[\t\x20-\x7e\x80-\xff]*$/
 /** A request body below this size is written together with the headers. */
 const COALESCED_BYTES_MAX = 16 * 1024
-/** Keep-alive sockets per node, and their idle timeout. Node's servers close them after 5 s. */
-const IDLE_MAX = 8
+/** Keep-alive sockets per node: as many as the uploads that it admits. */
+const IDLE_MAX = 64
+/** Their idle timeout. Node's servers close them after 5 s. */
 const IDLE_MS = 4_000
 /** A request that cannot be retried reuses only a socket that was idle for less, ms. */
 const FRESH_MS = 250

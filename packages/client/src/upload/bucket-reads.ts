@@ -4,46 +4,68 @@
  * pages, which thereby shows one state. Every read needs a quorum, so it sees all acknowledged writes.
  */
 import {
+  BATCH_KEYS_MAX,
   checkAcceptsPlaintext,
   getObject,
   listedEntries,
   type Page,
   type PageOptions,
-  parseCid
+  parseCid,
+  untilAborted
 } from '@cairn/blocks'
-import { CairnError, toRefName } from '@cairn/core'
-import type { Nodes } from '../nodes/nodes.ts'
-import { type Found, openTree, type TreeDeps } from './bucket-tree.ts'
+import { CairnError, type ErrorCode, toRefName } from '@cairn/core'
+import type { CID } from 'multiformats/cid'
+import type { Encryption } from '../encryption/encryption.ts'
+import { batched } from '../nodes/batching.ts'
+import { jsonPost, type Nodes } from '../nodes/nodes.ts'
+import { type BucketTree, type Found, openTree, type TreeDeps } from './bucket-tree.ts'
 import type { Bucket } from './bucket-types.ts'
 import { watchBucket } from './bucket-watch.ts'
 
+/** Errors that one key of a batch can cause, or that only the route for batches has. */
+const KEY_ERROR_CODES: readonly ErrorCode[] = ['BAD_REQUEST', 'FORBIDDEN', 'DATA_LOST', 'NO_PROVIDER']
+
 interface ReadDeps extends TreeDeps {
   nodes: Nodes
+  encryption: Pick<Encryption, 'secrets' | 'byDefault'>
 }
 
 /** `other` is a plain directory, or a name that does not exist. */
 type Kind = 'plain' | 'encrypted' | 'other'
 type Query = Partial<PageOptions> & { key?: string }
 
+/** `bytes` is in base64, and not verified yet. */
+type Entry = Found & { bytes?: string }
+/** The part of a lookup that each key does by itself, so that its failure concerns no other. */
+type Lookup = () => Entry | undefined | Promise<Entry | undefined>
+
 export interface BucketReads {
   /** According to a quorum. Undefined if the node does not tell. @throws TOO_FEW_REPLICAS */
   kind(signal?: AbortSignal): Promise<Kind | undefined>
   /** The same, before anything is uploaded. @throws FORBIDDEN if the bucket would refuse the value */
   kindToPut(signal?: AbortSignal): Promise<Kind | undefined>
+  /** Whether a node may get keys and values in a batch. It must not see those that this client encrypts. */
+  mayShowToNode(signal?: AbortSignal): Promise<boolean>
   watch: Bucket['watch']
+  /** Concurrent lookups share a request. */
   info(key: string, signal?: AbortSignal): Promise<Found | undefined>
+  /** The same. A node may add a small value. */
+  infoWithBytes(key: string, signal?: AbortSignal): Promise<Entry | undefined>
+  /** The key's value, if a put of this CID has written it since then. */
+  findPut(key: string, cid: CID, sinceMs: number, signal?: AbortSignal): Promise<Found | undefined>
   list(options: Partial<PageOptions>, signal?: AbortSignal): AsyncGenerator<Found | { prefix: string }, void>
 }
 
 export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
-  const { nodes, refs } = deps
+  const { nodes, refs, encryption } = deps
+  const bucketPath = `/v1/buckets/${encodeURIComponent(toRefName(name))}`
   /** Only saves requests: reading from the root is right for every bucket. */
   let isEncrypted = false
 
   const askNode = async (query: Query, signal?: AbortSignal) => {
     if (isEncrypted || (await refs.sharedOwner?.(signal)) === undefined) return undefined
     const search = new URLSearchParams(Object.entries(query).map(([key, value]) => [key, `${value}`]))
-    const path = `/v1/buckets/${encodeURIComponent(toRefName(name))}/objects?${search}`
+    const path = `${bucketPath}/objects?${search}`
     const page = (await nodes.anyJson({ path, signal }).catch((error: unknown) => {
       // A token without the scope `read` may only get the kind.
       if (!CairnError.is(error, 'FORBIDDEN')) throw error
@@ -67,19 +89,62 @@ export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
     return (await openTree(deps, name, { signal })) ?? { entries: [], root: undefined }
   }
 
+  const kind: BucketReads['kind'] = async (signal) => (await askNode({ limit: 0 }, signal))?.kind
+  const mayShowToNode: BucketReads['mayShowToNode'] = async (signal) => {
+    if (encryption.secrets.length > 0 || encryption.byDefault === true)
+      return (await kind(signal)) === 'plain'
+    return (await refs.sharedOwner?.(signal)) !== undefined
+  }
+
+  const lookUpAlone = async (key: string, signal?: AbortSignal): Promise<Found | undefined> => {
+    const found = await open({ key }, signal)
+    return found.root === undefined ? (found.entries[0] as Found | undefined) : await lookupIn(found, key)()
+  }
+  const lookUpAll = async (
+    keys: readonly string[],
+    withBytes: boolean,
+    signal: AbortSignal
+  ): Promise<Lookup[]> => {
+    if (await mayShowToNode(signal)) {
+      const request = jsonPost(`${bucketPath}/batch/get`, { keys: [...new Set(keys)], withBytes }, signal)
+      let entries: (Omit<Entry, 'cid'> & { cid: string })[] | undefined
+      try {
+        ;({ entries } = (await nodes.anyJson({ ...request, repeatable: true })) as {
+          entries?: typeof entries
+        })
+      } catch (error) {
+        if (!CairnError.is(error) || !KEY_ERROR_CODES.includes(error.code)) throw error
+        return keys.map((key) => () => lookUpAlone(key, signal))
+      }
+      const byKey = entries && new Map(entries.map((one) => [one.key, { ...one, cid: parseCid(one.cid) }]))
+      if (byKey !== undefined) return keys.map((key) => () => byKey.get(key))
+    }
+    const tree = await openTree(deps, name, { signal })
+    return keys.map((key) => (tree === undefined ? () => undefined : lookupIn(tree, key)))
+  }
+  const lookups = (withBytes: boolean): BucketReads['infoWithBytes'] => {
+    const inBatch = batched<string, Lookup>({
+      itemsMax: BATCH_KEYS_MAX,
+      send: (keys, signal) => lookUpAll(keys, withBytes, signal)
+    })
+    return async (key, signal) => await untilAborted(Promise.try(await inBatch(key, signal)), signal)
+  }
+  const info = lookups(false)
+
   return {
-    kind: async (signal) => (await askNode({ limit: 0 }, signal))?.kind,
+    kind,
+    mayShowToNode,
     async kindToPut(signal) {
       const page = await askNode({ limit: 0 }, signal)
       if (page !== undefined) checkAcceptsPlaintext(name, page)
       return page?.kind
     },
     watch: (options = {}) => watchBucket(deps, name, options),
-    async info(key, signal) {
-      const found = await open({ key }, signal)
-      if (found.root === undefined) return found.entries[0] as Found | undefined
-      const object = await getObject(found.root, key, found.get)
-      return object && found.infoOf(object)
+    info,
+    infoWithBytes: lookups(true),
+    async findPut(key, cid, sinceMs, signal) {
+      const found = await info(key, signal)
+      return found?.cid.equals(cid) && (found.modifiedMs ?? 0) >= sinceMs ? found : undefined
     },
     async *list({ limit = Infinity, ...range }, signal) {
       if (!(limit >= 1 && limit === Math.floor(limit)))
@@ -93,5 +158,12 @@ export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
         if (++count === limit) return
       }
     }
+  }
+}
+
+function lookupIn({ root, get, infoOf }: BucketTree, key: string): Lookup {
+  return async () => {
+    const object = await getObject(root, key, get)
+    return object && infoOf(object)
   }
 }

@@ -3,8 +3,8 @@
  * and none overwrites another key's change.
  */
 import type { BucketQuota, BucketUsage } from '@cairn/blocks'
-import { checkReadableObject } from '@cairn/blocks'
-import { CairnError, omitUndefined, toRefName } from '@cairn/core'
+import { BATCH_VALUE_BYTES_MAX, checkReadableObject, cidOf } from '@cairn/blocks'
+import { CairnError, concat, omitUndefined, toRefName } from '@cairn/core'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import { getFile } from '../download/get.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
@@ -14,12 +14,14 @@ import type { UploadRefs } from '../names/refs.ts'
 import { listOf } from '../nodes/list.ts'
 import { jsonPost, type Nodes, untilClosed } from '../nodes/nodes.ts'
 import { undefinedIfNotFound } from '../nodes/not-found.ts'
+import type { Outcome } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import type { BucketReads } from './bucket-reads.ts'
 import type { Bucket, BucketPutOptions, BucketPutResult, ListOptions } from './bucket-types.ts'
+import type { SmallWriter } from './bucket-writes.ts'
 import type { EncryptedBucket } from './encrypted-bucket.ts'
-import { asPut, type Put, putOf, startPut } from './put.ts'
-import { bytesOf, type Source } from './source.ts'
+import { asPut, type Put, putInOneStep, putOf, resultOf, startPut } from './put.ts'
+import { bytesOf, type Content, type Source } from './source.ts'
 import type { UploadDependencies } from './upload.ts'
 
 export interface BucketDependencies extends UploadDependencies {
@@ -43,6 +45,13 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     loaded ??= import('./bucket-reads.ts').then((module) => module.createBucketReads(deps, typed))
     return loaded
   }
+  let writer: Promise<SmallWriter> | undefined
+  const writeSmall: SmallWriter = async (write, signal) => {
+    writer ??= Promise.all([import('./bucket-writes.ts'), reads()]).then(([module, loaded]) =>
+      module.createSmallWriter(nodes, path, loaded)
+    )
+    return await (await writer)(write, signal)
+  }
   const { secrets } = encryption
   // Writes must not fall back to a stale root: it may be of an earlier, unencrypted bucket.
   const latest = () => removedIfExpired(deps.refs.get(typed, { latest: true }))
@@ -60,13 +69,13 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       ? undefined
       : await (await encryptedBucket()).secretToPut(encryption, kind === 'other')
   }
-  const putValue = (
+  /** @param isCommitted the key has the value already, and the upload only counts and completes its copies */
+  const uploadValue = (
     key: string,
-    source: Source,
-    { type: requestedType, ifMatch, ifNoneMatch, asPath, ...options }: BucketPutOptions
+    { pieces, total }: Content,
+    { type, ifMatch, ifNoneMatch, asPath, ...options }: BucketPutOptions,
+    isCommitted = false
   ): Put<BucketPutResult> => {
-    const { pieces, total, type: blobType } = bytesOf(source)
-    const type = requestedType ?? blobType
     let etag = ''
     const etagCapture = {
       names: ['md5'] as const,
@@ -91,16 +100,13 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     const upload = startPut(
       deps,
       { blocks: blocks(), total },
-      { ...options, bucket: typed },
+      { ...options, bucket: isCommitted ? undefined : typed },
       async ({ cid, size }) => {
+        if (isCommitted) return
         const object = { size, etag, ...omitUndefined({ type }) }
         if (secret === undefined) {
           const { signal } = options
-          const confirm = async (sinceMs: number) => {
-            const found = await (await reads()).info(key, signal)
-            const isThisPut = found?.cid.equals(cid) && (found.modifiedMs ?? 0) >= sinceMs
-            return isThisPut ? found : undefined
-          }
+          const confirm = async (sinceMs: number) => (await reads()).findPut(key, cid, sinceMs, signal)
           const body = { key, object: { ...object, cid: `${cid}` }, ...condition }
           return void (await nodes.anyJson({ ...jsonPost(path, body, signal), confirm }))
         }
@@ -112,6 +118,30 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
       upload.then((result) => ({ ...result, etag })),
       upload.progress
     )
+  }
+  const putSmall = async (
+    key: string,
+    content: Content,
+    options: BucketPutOptions
+  ): Promise<BucketPutResult> => {
+    const { type, ifMatch, ifNoneMatch, signal } = options
+    const bytes = concat(await Array.fromAsync(content.pieces))
+    const [cid, size] = [cidOf(bytes), bytes.length]
+    const written = await writeSmall({ key, value: { cid, bytes, type }, ifMatch, ifNoneMatch }, signal)
+    if (written.type !== 'written')
+      return await uploadValue(key, { pieces: [bytes], total: size }, options, written.type === 'found')
+    const tally = { ...(written.copies as Outcome), sentBytes: size }
+    const root = { cid, size, dagSize: size }
+    return { ...resultOf({ ...tally, root, pin: undefined, ref: undefined }), etag: written.etag }
+  }
+  const putValue = (key: string, source: Source, requested: BucketPutOptions): Put<BucketPutResult> => {
+    const content = bytesOf(source)
+    const options = { ...requested, ...omitUndefined({ type: requested.type ?? content.type }) }
+    const { ack, replicas, asPath } = options
+    const isSmall = (content.total ?? Number.POSITIVE_INFINITY) <= BATCH_VALUE_BYTES_MAX
+    return isSmall && (ack ?? replicas ?? asPath) === undefined
+      ? putInOneStep(putSmall(key, content, options))
+      : uploadValue(key, content, options)
   }
   const list = ({ signal, ...options }: ListOptions & { delimiter?: string } = {}) =>
     listOf(async function* () {
@@ -148,6 +178,7 @@ export function createBucket(deps: BucketDependencies, typed: string): Bucket {
     },
     put: (key, source, options = {}) => asPut(({ own }) => putValue(key, own(source), options)),
     rm: async (key, { signal, ...condition } = {}) => {
+      if ((await writeSmall({ key, ...condition }, signal)).type === 'written') return
       const isPlain = (await (await reads()).kind(signal)) === 'plain'
       const secret = isPlain ? undefined : (await (await encryptedBucket()).kind()).secret
       const removed = { key, ...omitUndefined(condition) }

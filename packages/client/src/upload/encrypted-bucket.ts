@@ -47,6 +47,7 @@ import type { CID } from 'multiformats/cid'
 import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
+import { batched } from '../nodes/batching.ts'
 import { askAny, jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 
@@ -181,11 +182,16 @@ export function createEncryptedBucket(deps: EncryptedBucketDeps, name: string): 
     },
     ([first]) => promiseTask(emptyEncryptedBucket((first as Write[number]).secret))
   )
-  const kind = async (): Promise<BucketKind> => {
+  const readKind = async (): Promise<BucketKind> => {
     const ref = await deps.latest()
     if (ref?.root !== undefined) return { exists: true, secret: await secretAt(deps, ref.root) }
     return { exists: false, secret: undefined, inherited: expiredEncryption(ref) }
   }
+  const sharedKind = batched<void, BucketKind>({
+    itemsMax: Number.POSITIVE_INFINITY,
+    send: async (calls) => new Array(calls.length).fill(await readKind())
+  })
+  const kind = () => sharedKind(undefined, undefined)
   return {
     kind,
     async secretToPut(encryption, isUnencrypted) {

@@ -5,7 +5,13 @@ import type { RefWithReceipts } from '../names/refs.ts'
 import type { Outcome, Pin } from '../nodes/types.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 import { createSourceStreams, type SourceStreams } from './source-streams.ts'
-import { type RetainRoot, type UploadDependencies, upload, type ValueUploadOptions } from './upload.ts'
+import {
+  type RetainRoot,
+  type UploadDependencies,
+  type Uploaded,
+  upload,
+  type ValueUploadOptions
+} from './upload.ts'
 
 export interface Progress {
   /** `hashing` until all input has been read. Sending runs concurrently. */
@@ -59,28 +65,41 @@ export function startPut(
 ): Put {
   const meter = newMeter(source.total)
   const result = upload(deps, meter.track(source.blocks), { ...options, watcher: meter, retainRoot })
-    .then(({ root, blocks, sentBytes, replicas, wanted, holders, short, pin, ref, replaced }) => {
-      const { cid, digests, encrypted } = root
-      const size = encrypted?.size ?? root.size
-      const complete = replicas >= wanted
-      return {
-        cid,
-        size,
-        sentBytes,
-        blocks,
-        replicas,
-        wanted,
-        holders,
-        short,
-        pin,
-        ref,
-        replaced,
-        digests,
-        complete
-      }
-    })
+    .then(resultOf)
     .finally(meter.end)
   return putOf(result, () => meter.progress())
+}
+
+export function resultOf(uploaded: Uploaded): PutResult {
+  const { root, blocks, sentBytes, replicas, wanted, holders, short, pin, ref, replaced } = uploaded
+  const { cid, digests, encrypted } = root
+  const size = encrypted?.size ?? root.size
+  const complete = replicas >= wanted
+  return {
+    cid,
+    size,
+    sentBytes,
+    blocks,
+    replicas,
+    wanted,
+    holders,
+    short,
+    pin,
+    ref,
+    replaced,
+    digests,
+    complete
+  }
+}
+
+/** A put whose only progress is its end. */
+export function putInOneStep<Result extends PutResult>(result: Promise<Result>): Put<Result> {
+  return putOf(result, async function* () {
+    const [ending] = await Promise.allSettled([result])
+    if (ending.status === 'rejected') return
+    const { size, replicas } = ending.value
+    yield { phase: 'sending', bytes: size, storedBytes: size, total: size, replicas }
+  })
 }
 
 /** Starts a put, and closes its streams when it ends. A synchronous error becomes a rejected put. */

@@ -134,6 +134,15 @@ const SAMPLES: Samples = (reported) => ({
     path: { name: 'objects' },
     body: { values: [{ key: 'a', cid: CID_TEXT, bytes: BLOCK.toBase64() }] }
   },
+  'write-keys': {
+    path: { name: 'objects' },
+    body: {
+      writes: [
+        { key: 'c', value: { cid: CID_TEXT, bytes: BLOCK.toBase64() } },
+        { key: 'd', ifMatch: 'x' }
+      ]
+    }
+  },
   'look-up-keys': { path: { name: 'objects' }, body: { keys: ['a', 'b'], withBytes: true } },
   'delete-keys': { path: { name: 'objects' }, body: { keys: [{ key: 'a', modifiedMs: 1 }] } },
   'change-encrypted-object': { path: { name: 'objects' }, body: { request: 'AAAA' }, status: 400 },

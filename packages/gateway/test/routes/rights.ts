@@ -133,15 +133,17 @@ const OPENED: Record<Right, string[]> = {
     'POST /v1/buckets/:name/move',
     'POST /v1/buckets/:name/batch/put',
     'POST /v1/buckets/:name/batch/delete',
+    'POST /v1/buckets/:name/batch/write',
     'GET /v1/buckets/:name/objects'
   ],
-  // The last four routes refuse all but additions themselves: see test/client/add-only.ts.
+  // The last five routes refuse all but additions themselves: see test/client/add-only.ts.
   'add:photos': [
     ...ANY,
     ...SENDS,
     'POST /v1/refs/:owner/:name/uploads/:id',
     'GET /v1/buckets/:name/objects',
     'POST /v1/buckets/:name',
+    'POST /v1/buckets/:name/batch/write',
     'PUT /name/:name/*path'
   ],
   'add:photo': [...ANY, ...SENDS],

@@ -93,6 +93,7 @@ export interface OpenBucket {
 
 /** A plain bucket in a node's last known state. */
 export interface KnownBucket {
+  readonly replicas?: number
   readonly hasLifecycle: boolean
   readonly mayHaveQuota: boolean
   /** The largest file that travels with its commit. `INLINE_FILE_BYTES_MAX` by default. */

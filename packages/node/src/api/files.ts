@@ -94,7 +94,7 @@ export interface Files {
    * next is asked for.
    * @throws TOO_FEW_REPLICAS, FULL, or what the source throws
    */
-  put(source: AsyncIterable<Uint8Array>, options?: PutFileOptions): Promise<StoredFile>
+  put(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>, options?: PutFileOptions): Promise<StoredFile>
   /** Makes one file of stored ones, in order, without reading their bytes. Its `md5` is empty. */
   join(parts: readonly { cid: CID; size: number }[], options?: FileOptions): Promise<StoredFile>
   /** The verified bytes, in order. @throws NO_PROVIDER, BAD_DAG */

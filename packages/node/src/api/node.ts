@@ -381,6 +381,8 @@ export interface CairnNode {
   ): Promise<QuotaCheck>
   /** The number of copies of each block. It stops looking once it has found `replicas` of one. */
   countCopies(cids: readonly CID[], replicas: number): Promise<number[]>
+  /** Sends committed blocks to the online holders that lack them, and returns the copies of each. */
+  completeCopies(blocks: readonly { cid: CID; bytes: Uint8Array }[], replicas: number): Promise<Outcome[]>
   /** The local cache of tree metadata, which a node has where other nodes may sleep. */
   readonly treeCache: {
     isEnabled(): boolean

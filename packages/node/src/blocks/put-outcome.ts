@@ -19,7 +19,7 @@ import { namesOf, newcomersOf } from '../shell/peer-names.ts'
 import type { Shell } from '../shell/shell.ts'
 import { shortageError } from './min-copies.ts'
 
-type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf' | 'privateNetwork' | 'minCopies'>
+export type PutOutcomeDeps = Pick<Shell, 'id' | 'core' | 'store' | 'nameOf' | 'privateNetwork' | 'minCopies'>
 
 /** Limit on the under-replicated blocks that an outcome lists. */
 const SHORT_NAMED_MAX = 100

@@ -44,6 +44,7 @@ export function createKnownBuckets(
         // Only plain buckets have a log. Reading the root could cost a round trip after each checkpoint.
         if (!bucket?.log && (await trees.secretOf(ref)) !== undefined) return undefined
         return {
+          replicas: ref.replicas,
           hasLifecycle: bucket?.hasLifecycle === true,
           mayHaveQuota: bucket?.rules !== undefined,
           inlinedBytesMax: inlineLimit(shell),

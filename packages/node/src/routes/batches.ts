@@ -22,7 +22,7 @@ import { type NodeContext, route } from './route.ts'
 import { CID_TEXT, COUNT, flag, text } from './schemas.ts'
 
 /** A full batch in base64, with the longest keys. */
-const BODY_BYTES_MAX = 1024 * 1024
+export const BATCH_BODY_BYTES_MAX = 1024 * 1024
 /** Values that one lookup reads at once. A writer may have understated their sizes. */
 const READS_MAX = 32
 
@@ -38,7 +38,7 @@ export const BATCH_ROUTES = [
       keys: batchOf(KEY),
       withBytes: flag.describe(`also returns small values, up to ${BATCH_VALUES_BYTES_MAX} bytes in all`)
     }),
-    bodyBytesMax: BODY_BYTES_MAX,
+    bodyBytesMax: BATCH_BODY_BYTES_MAX,
     response: z.object({
       kind: KIND,
       entries: z
@@ -65,7 +65,7 @@ export const BATCH_ROUTES = [
         })
       )
     }),
-    bodyBytesMax: BODY_BYTES_MAX,
+    bodyBytesMax: BATCH_BODY_BYTES_MAX,
     response: WRITTEN,
     async run({ node, params, body }) {
       const name = bucketIn(params)
@@ -83,7 +83,7 @@ export const BATCH_ROUTES = [
     body: z.strictObject({
       keys: batchOf(z.strictObject({ key: KEY, modifiedMs: COUNT.describe('as a lookup has returned it') }))
     }),
-    bodyBytesMax: BODY_BYTES_MAX,
+    bodyBytesMax: BATCH_BODY_BYTES_MAX,
     response: WRITTEN,
     async run({ node, params, body }) {
       const times = new Map(body.keys.map(({ key, modifiedMs }) => [key, modifiedMs]))

@@ -10,6 +10,7 @@ import { NODE_ROUTES } from './node.ts'
 import { OBJECTS_ROUTE } from './objects.ts'
 import { PEER_ROUTES } from './peers.ts'
 import { PIN_ROUTES } from './pins.ts'
+import { SMALL_WRITES_ROUTE } from './small-writes.ts'
 import { STATUS_ROUTES } from './status.ts'
 import { TRASH_ROUTES } from './trash.ts'
 import { UPLOAD_ROUTES } from './uploads.ts'
@@ -49,6 +50,7 @@ export const SHARED_ROUTES = [
   ...BUCKET_ROUTES,
   OBJECTS_ROUTE,
   ...BATCH_ROUTES,
+  SMALL_WRITES_ROUTE,
   ...TRASH_ROUTES,
   ...LOCK_ROUTES,
   ...ACCESS_ROUTES

@@ -1,5 +1,5 @@
 /**
- * Group commit of a blockstore's calls. The calls of one event loop turn share a request, as do those that
+ * Group commit of a client's calls. The calls of one event loop turn share a request, as do those that
  * arrive while a request is in flight. A call never joins a request that has been sent, so a read sees every
  * write that was acknowledged before it.
  */

@@ -2,8 +2,8 @@
 import { BATCH_VALUES_BYTES_MAX, type BlockOperations, cidOf } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { batched } from '../../src/blockstore/batching.ts'
 import { withRecentBlocks } from '../../src/blockstore/recent.ts'
+import { batched } from '../../src/nodes/batching.ts'
 
 const batching = suite('blockstore batches')
 
