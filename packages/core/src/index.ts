@@ -682,6 +682,7 @@ export {
   createSendFlow,
   createUplink,
   deliveryBytesPerSecond,
+  isAsFast,
   isConstrained,
   type SendFlow,
   type SendPriority,

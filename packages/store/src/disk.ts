@@ -148,6 +148,7 @@ export class DiskStore implements Volume {
     this.#background = new Background({
       ...parts,
       nowMs: Date.now,
+      isCompressing: () => this.#isCompressing?.() === true,
       migrateOne: (context) => convertClaims(context, unsignedOwner()),
       onSaved,
       onError: (error) => onError(this.#noticed(error)),

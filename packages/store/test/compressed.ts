@@ -155,6 +155,37 @@ compressed('compaction and salvage move compressed blocks as they are', () =>
   })
 )
 
+compressed(
+  'blocks that a sender has left uncompressed are compressed later, once, and only if that pays',
+  () =>
+    inScratch(async (directory) => {
+      const blockOf = (bytes: Buffer) => ({
+        key: keyOf(cidOf(bytes)),
+        bytes,
+        claims: [ONE],
+        isFinal: true as const
+      })
+      const noise = Array.from({ length: 6 }, () => blockOf(randomBytes(1_000_000)))
+      const texts = [...new Array(10).fill(1_000_000), ...new Array(100).fill(20_000)].map((size) =>
+        blockOf(Buffer.alloc(size, randomBytes(100).toString('hex')))
+      )
+      await withStore({ directory, capacity: 2 ** 31, ...ON }, async (store) => {
+        await store.put(noise)
+        await store.compactNow()
+        assert.equal(await segmentNames(directory), ['00000001.car'])
+        await store.put(texts)
+        assert.not.ok(store.usage().savedBytes)
+        await store.compactNow()
+        await store.compactNow()
+        assert.equal(await segmentNames(directory), ['00000002.car'])
+        assert.ok((store.usage().savedBytes ?? 0) > 11_000_000)
+      })
+      await withStore({ directory, capacity: 2 ** 31, rebuild: true }, (store) =>
+        assertHolds(store, [...noise, ...texts])
+      )
+    })
+)
+
 compressed('segments stay CAR files, and the export has every intact block without the index', () =>
   inScratch(async (directory) => {
     const path = join(directory, '00000001.car')

@@ -191,9 +191,13 @@ export function deliveryBytesPerSecond(uplink: Uplink, peer: PeerId): number | u
 
 /** Whether bandwidth to a peer is scarce, so that copies for it are queued and forwarded. */
 export function isConstrained(uplink: Uplink, peer: PeerId): boolean {
-  if (!uplink.reporting.has(peer)) return false
-  if (limitTo(uplink, peer) < 1_000 * FAST_BYTES_PER_MS) return true
-  return !uplink.isLocal(peer) && (deliveryBytesPerSecond(uplink, peer) ?? 0) < 1_000 * FAST_BYTES_PER_MS
+  return uplink.reporting.has(peer) && !isAsFast(uplink, peer, 1_000 * FAST_BYTES_PER_MS)
+}
+
+/** Whether the line to a peer is known to reach this rate, and its owner allows that. */
+export function isAsFast(uplink: Uplink, peer: PeerId, bytesPerSecond: number): boolean {
+  if (limitTo(uplink, peer) < bytesPerSecond) return false
+  return uplink.isLocal(peer) || (deliveryBytesPerSecond(uplink, peer) ?? 0) >= bytesPerSecond
 }
 
 /** What a node knows of the lines to its peers. */

@@ -34,6 +34,7 @@ import type { Claimant, CrowdedBlocks, Pending, Uploads } from '../shell/uploads
 import { makeClaims } from './claim-versions.ts'
 import { createUploadCompressor, type UploadCompressor } from './compression.ts'
 import { openCrowdedBlocks } from './crowded-blocks.ts'
+import { compressesNow } from './deferred-compression.ts'
 import { announceReserved } from './delete-reserve.ts'
 import { minimumOf } from './min-copies.ts'
 import { type Pooling, poolingOf } from './pooling.ts'
@@ -213,7 +214,7 @@ async function putBlocks(state: State, request: UploadRequest, options: Options)
     ? {}
     : await poolingOf(shell, state.crowded, claiming)
   const { keys, blocks: pending } = without(request, skipped)
-  const blocks = shell.compression.isOn() ? await state.compress(upload, pending) : pending
+  const blocks = compressesNow(shell, pending) ? await state.compress(upload, pending) : pending
   const claimants = [claim, ...(options.otherClaims ?? [])] as const
   const claimsOnly = {
     upload,

@@ -23,6 +23,7 @@ import {
 } from '@cairn/core'
 import { INLINE_FILE_BYTES_MAX } from '../api/files.ts'
 import type { RefRecordView } from '../api/refs.ts'
+import { compressesNow } from '../blocks/deferred-compression.ts'
 import { minimumOf } from '../blocks/min-copies.ts'
 import { batchWriter, type TreeClaimsDeps } from '../claims/tree-claims.ts'
 import type { Shell } from '../shell/shell.ts'
@@ -103,7 +104,7 @@ export async function decide(
   const { files = [] } = await claimsOfFiles(shell, { ref, tree, accepted, added: stored })
   if (files.length > 0) await claimStored(shell, { name: ref.name, ...own }, files, needMinCopies(accepted))
   if (logged.length === 0) return { refused, update: undefined }
-  return { refused, update: shell.compression.isOn() ? await withFrames(logged) : logged }
+  return { refused, update: compressesNow(shell, logged) ? await withFrames(logged) : logged }
 }
 
 /** Claims blocks for the bucket that no direct upload has, such as those of a copy. */

@@ -69,6 +69,8 @@ export interface SegmentRow {
   madeAtMs?: number
   /** No claim in the segment has a signature that it could do without. Absent if unknown. */
   converted?: boolean
+  /** The bytes that compression would save before this offset, as estimated from samples. */
+  sampled?: { end: number; saving: number }
   /** The segment has no live data, and its file is being removed. */
   doomed?: true
 }

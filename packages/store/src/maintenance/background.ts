@@ -7,6 +7,7 @@ import { CairnError } from '@cairn/core'
 import { verifyTables } from '../catalog/index-tables.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { compactOne, purgeSegments } from './compact.ts'
+import { compressOne } from './compress.ts'
 import type { CompactContext } from './evacuate.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { Salvaged, SegmentLoss } from './salvage.ts'
@@ -22,6 +23,8 @@ const SCRUB_IDLE_MS = 60_000
 const INDEX_CHECK_INTERVAL_MS = 24 * 60 * 60 * 1000
 /** Polling interval of an idle compactor, ms. */
 const COMPACT_IDLE_MS = 10_000
+/** Deferred compression starts after this long without a read or write of a segment, ms. */
+const COMPRESS_IDLE_MS = 5_000
 /** A quarter of an old disk's write throughput. */
 export const COMPACT_BYTES_PER_SECOND = 32 * 1024 * 1024
 
@@ -30,6 +33,7 @@ export interface BackgroundContext
     Omit<MonitorContext, 'freeSpace'> {
   segments: ScrubContext['segments']
   compactBytesPerSecond: number
+  isCompressing(): boolean
   /** One step of a migration, when nothing needs compaction. Resolves with false if there is none. */
   migrateOne(context: CompactContext): Promise<boolean>
   /** Wall clock for the stored scrub times, ms since 1970. */
@@ -168,7 +172,7 @@ export class Background {
     })
   }
 
-  /** Compacts until no segment is worth it, and converts claims. */
+  /** Compacts until no segment is worth it, converts claims, and compresses what was deferred. */
   compactNow(): Promise<void> {
     return this.#unthrottled(async (context) => {
       while (await this.#compactOne(context));
@@ -234,7 +238,10 @@ export class Background {
   }
 
   async #compactOne(context: CompactContext): Promise<boolean> {
-    return (await compactOne(context)) || (await this.#context.migrateOne(context))
+    const { migrateOne, isCompressing, files, nowMs } = this.#context
+    if ((await compactOne(context)) || (await migrateOne(context))) return true
+    const isIdle = this.#urgentCompactions > 0 || performance.now() - files.usedAtMs >= COMPRESS_IDLE_MS
+    return isCompressing() && (await compressOne(context, { isIdle, nowMs: nowMs() }))
   }
 
   async #scrub(): Promise<number> {

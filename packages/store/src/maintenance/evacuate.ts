@@ -1,4 +1,5 @@
 /** Evacuation: copies the live data of a sealed segment to the end of the log. */
+import { createCompressor, unpooled } from '@cairn/blocks/node'
 import type { BlockKey } from '@cairn/core'
 import type { Op } from '../blocks/operations.ts'
 import type { SegmentRow } from '../catalog/catalog.ts'
@@ -38,6 +39,8 @@ interface EvacuateOptions {
   isThrottled: boolean
   /** Relocate only the signed claims. */
   claimsOnly?: boolean
+  /** Compress the blocks that are stored uncompressed. */
+  compresses?: boolean
 }
 
 interface Evacuation extends EvacuateOptions {
@@ -114,10 +117,18 @@ async function evacuateGroups(job: Evacuation, groups: readonly ScannedGroup[]):
 /** Returns false after a stop. */
 async function write(job: Evacuation): Promise<boolean> {
   const { writer, limiter } = job.context
-  if (job.ops.length > 0) await writer.submit(job.ops.splice(0), true)
+  const ops = job.ops.splice(0)
+  if (ops.length > 0) await writer.submit(job.compresses ? await withFrames(ops) : ops, true)
   if (job.isThrottled) await limiter.spend(job.bytes)
   job.bytes = 0
   return !limiter.stopped
+}
+
+async function withFrames(ops: readonly Op[]): Promise<Op[]> {
+  const frames = await createCompressor()(
+    ops.map((op) => (op.type === 'move' && op.uncompressedSize === undefined ? op.bytes : undefined))
+  )
+  return ops.map((op, i) => (frames[i] ? { ...op, ...unpooled(frames[i]) } : op))
 }
 
 /** Also true if a record cannot be read this time, because its rows are then unknown. */
