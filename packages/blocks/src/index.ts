@@ -163,6 +163,7 @@ export { decryptingLeaves, encryptedFileOver } from './encryption/object-file.ts
 export { spanOf, UNRECORDED_BYTES_MAX } from './encryption/packed-access.ts'
 export { createPacker, PACKED_BYTES_LIMIT, type PackerOptions } from './encryption/packer.ts'
 export { ENCRYPTED_ROOT_BYTES_MAX, encryptedRoot } from './encryption/root.ts'
+export { createSealQueue } from './encryption/seal-queue.ts'
 export { createStoredNodes, type StoredDirectories, type StoredNodes } from './encryption/stored-nodes.ts'
 export { unwrapSecret, wrapSecret } from './encryption/wrap.ts'
 export type {

@@ -37,7 +37,7 @@ export function unpooled(frame: Compressed): Compressed {
 
 /** Like `compress` for each block, in one job. */
 export async function compressTogether(blocks: readonly Uint8Array[]): Promise<(Compressed | undefined)[]> {
-  const input = blocks.length === 1 ? (blocks[0] as Uint8Array) : joined(blocks)
+  const input = blocks.length === 1 ? (blocks[0] as Uint8Array) : joinedInPool(blocks)
   const output = blockBuffers.take(input.length)
   const lengths = blocks.map(({ length }) => length)
   const frameLengths = await run({ zstd: 'compress', input, lengths, output }, false)
@@ -46,14 +46,14 @@ export async function compressTogether(blocks: readonly Uint8Array[]): Promise<(
     const [at, length = 0] = [end, frameLengths[i]]
     end += uncompressedSize
     if (length === 0 || length > uncompressedSize * (1 - SAVING_MIN)) return undefined
-    return { bytes: joined([output.subarray(at, at + length)]), uncompressedSize }
+    return { bytes: joinedInPool([output.subarray(at, at + length)]), uncompressedSize }
   })
   blockBuffers.give(output)
   if (blocks.length > 1) blockBuffers.give(input)
   return results
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
+export function joinedInPool(parts: readonly Uint8Array[]): Uint8Array {
   const all = blockBuffers.take(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0
   for (const part of parts) {

@@ -64,12 +64,21 @@ interface Trailer {
 
 /** Reusable buffers for one block at a time. Fresh memory would cost as much as the encryption. */
 export interface Scratch {
-  readonly text: Uint8Array
-  readonly ciphertext: Uint8Array
+  text(length: number): Uint8Array
+  ciphertext(length: number): Uint8Array
 }
 
 export function newScratch(): Scratch {
-  return { text: new Uint8Array(BLOCK_BYTES_MAX), ciphertext: new Uint8Array(BLOCK_BYTES_MAX) }
+  return { text: growingBuffer(), ciphertext: growingBuffer() }
+}
+
+/** It grows on demand, because allocating for the largest block takes longer than a small put. */
+function growingBuffer(): (length: number) => Uint8Array {
+  let buffer = new Uint8Array(0)
+  return (length) => {
+    if (length > buffer.length) buffer = new Uint8Array(Math.min(2 * length, BLOCK_BYTES_MAX))
+    return buffer.subarray(0, length)
+  }
 }
 
 /** Encrypts a block into `scratch`, which the next call overwrites. @throws CairnError BLOCK_TOO_LARGE */
@@ -84,13 +93,13 @@ export async function encryptBlock(
       hint: 'put the bytes as a file, which is split into blocks'
     })
   }
-  const text = writeText(
-    scratch.text.subarray(0, length + TRAILER_BYTES),
-    { bytes, below: accesses },
-    trailer
-  )
+  const text = writeText(scratch.text(length + TRAILER_BYTES), { bytes, below: accesses }, trailer)
   const own = hmacOf(key, uint32(length), ...keyInfo, accesses)
-  const ciphertext = await encrypt({ key: own, nonce: NONCE }, text, scratch.ciphertext)
+  const ciphertext = await encrypt(
+    { key: own, nonce: NONCE },
+    text,
+    scratch.ciphertext(length + OVERHEAD_BYTES)
+  )
   const cid = cidOf(ciphertext)
   const access = new Uint8Array(ACCESS_BYTES)
   access.set(cid.multihash.digest)

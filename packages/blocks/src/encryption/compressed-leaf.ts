@@ -2,7 +2,7 @@
 import { BLOCK_BYTES_MAX, CairnError, equalBytes } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { digest } from '#hash'
-import { compress, decompress } from '#zstd'
+import { decompress } from '#zstd'
 import { hashOf, loadHashOf } from '../dag/cid.ts'
 import { badDag } from '../dag/dag-pb.ts'
 import { FORMS, OVERHEAD_BYTES, type Plaintext, paddedLength } from './block.ts'
@@ -12,9 +12,8 @@ const NO_BYTES = new Uint8Array(0)
 const lengthFor = (bytes: Uint8Array): number => paddedLength(bytes.length + OVERHEAD_BYTES) - OVERHEAD_BYTES
 
 /** @param id determines the bytes, as a leaf's CID does */
-export function compressedText(bytes: Uint8Array, id: Uint8Array): Plaintext {
+export function compressedText(bytes: Uint8Array, id: Uint8Array, frame: Uint8Array | undefined): Plaintext {
   const length = lengthFor(bytes)
-  const frame = length > lengthFor(NO_BYTES) ? compress(bytes) : undefined
   if (frame === undefined || lengthFor(frame) >= length)
     return { keyInfo: [id], bytes, accesses: NO_BYTES, length }
   // Another version of zstd may write another frame, and a key must never encrypt two texts.

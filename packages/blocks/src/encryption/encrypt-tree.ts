@@ -5,6 +5,7 @@
 
 import { concat, toHex } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import { compress } from '#zstd'
 import { type Block, CODECS } from '../dag/cid.ts'
 import { decodeNode, type Link } from '../dag/dag-pb.ts'
 import { idOfCid } from '../dag/default-cid.ts'
@@ -26,6 +27,7 @@ import { headBlock, versionOf } from './head.ts'
 import { keyFor } from './keys.ts'
 import { createPackedLinks } from './packed-links.ts'
 import { rootBlock } from './root.ts'
+import type { PendingFrame } from './seal-queue.ts'
 import { blocksIn, bytesOfText, type StoredNode } from './stored-nodes.ts'
 
 /** Up to this size, a file's length is hidden by padding its last block; above it, by whole blocks. */
@@ -40,8 +42,9 @@ export interface Sealer {
   /**
    * Yields the encrypted form of a block, unless it is inlined. Its bytes are valid until the next.
    * @param block `beside` marks one of the digest record
+   * @param frame that of a leaf, if its compression has begun
    */
-  seal(block: Block & { readonly beside?: boolean }): AsyncGenerator<Block, void>
+  seal(block: Block & { readonly beside?: boolean }, frame?: PendingFrame): AsyncGenerator<Block, void>
   /** For a leaf that is already stored in a block of its own: yields only its padding block, if any. */
   keep(leaf: KeptLeaf): AsyncGenerator<Block, void>
   /**
@@ -158,7 +161,7 @@ export function createSealer(
     (await encryptAndAdd({ keyInfo: [EMPTY, ...keyInfo], bytes: NO_BYTES, accesses: NO_BYTES, length })).block
 
   return {
-    async *seal({ cid, bytes, start = 0, beside = false }) {
+    async *seal({ cid, bytes, start = 0, beside = false }, pendingFrame) {
       if (cid.code !== CODECS.raw) {
         const { links } = decodeNode(bytes)
         const entries = entriesBelow(links)
@@ -172,8 +175,10 @@ export function createSealer(
           version
         )
       }
-      if (await compresses?.(cid))
-        return yield encryptLinked({ cid, beside }, compressedText(bytes, cid.bytes), 2)
+      if (pendingFrame !== undefined || (await compresses?.(cid))) {
+        const frame = pendingFrame === undefined ? compress(bytes) : await pendingFrame()
+        return yield encryptLinked({ cid, beside }, compressedText(bytes, cid.bytes, frame), 2)
+      }
       hasVersion1Leaves = true
       const { length, extraPadding } = leafLength(start, bytes.length)
       yield encryptLinked({ cid, beside }, { keyInfo: [cid.bytes], bytes, accesses: NO_BYTES, length }, 1)

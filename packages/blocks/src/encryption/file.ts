@@ -8,7 +8,7 @@ import { decodeNode, encodeNode } from '../dag/dag-pb.ts'
 import { idOfCid } from '../dag/default-cid.ts'
 import { joinFiles, type Root } from '../tree/file.ts'
 import { NO_ACCESS } from './access.ts'
-import { ciphertextLength, encryptBlock, newScratch, paddedLength } from './block.ts'
+import { encryptBlock, newScratch, paddedLength } from './block.ts'
 import { accessAt, cidWith } from './decrypt-tree.ts'
 import { leafLength } from './encrypt-tree.ts'
 import { keyFor } from './keys.ts'
@@ -35,7 +35,7 @@ interface FileEncryptor {
 
 function fileEncryptor(secret: Uint8Array): FileEncryptor {
   const key = keyFor(secret, 'blocks')
-  const { text } = newScratch()
+  const scratch = { ...newScratch(), ciphertext: (length: number) => new Uint8Array(length) }
   const unlinked = new Map<string, UnlinkedBlock>()
   const record = (plain: CID, cid: Uint8Array, access: Uint8Array): void => {
     const id = idOfCid(plain.bytes)
@@ -52,7 +52,6 @@ function fileEncryptor(secret: Uint8Array): FileEncryptor {
     async encrypt({ cid, bytes, start = 0 }) {
       if (cid.code === CODECS.raw) {
         const length = start === 0 ? paddedLength(bytes.length) : leafLength(start, bytes.length).length
-        const scratch = { text, ciphertext: new Uint8Array(ciphertextLength(length)) }
         const { block, access } = await encryptBlock(
           key,
           { keyInfo: [cid.bytes], bytes, accesses: NO_BYTES, length },

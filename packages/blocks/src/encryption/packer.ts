@@ -5,7 +5,7 @@
  * Each open directory holds the content of at most two pages in memory. While none of its files has been
  * read, packing waits: the previous tree may have the whole directory (`stored-nodes.ts`).
  */
-import { CairnError, equalBytes } from '@cairn/core'
+import { CairnError, concat, equalBytes } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
 import { type Block, CODECS, cidOf, hashOf } from '../dag/cid.ts'
 import { decodeLinks, type Link } from '../dag/dag-pb.ts'
@@ -21,6 +21,7 @@ import { keyFor } from './keys.ts'
 import { type Page, packedAccess, pageIn } from './packed-access.ts'
 import { pageIdOf, pageText } from './page.ts'
 import { rangeShards } from './range-shards.ts'
+import type { SealQueue } from './seal-queue.ts'
 import type { StoredDirectories } from './stored-nodes.ts'
 
 /** A file below this size is packed. Larger ones compress about as well alone. */
@@ -38,6 +39,8 @@ const ACCESS_BYTES_MAX = 255
 const WAITING_FILES_MAX = 8_192
 
 export interface PackerOptions {
+  /** Receives the packer's calls of the sealer. The caller adds its own, and runs them in order. */
+  queue: SealQueue
   /** False for a leaf that is already stored in a block of its own. */
   packs(leaf: CID): Promise<boolean>
   /** The files of the previous tree. */
@@ -53,12 +56,12 @@ export interface StoredPages {
   directories?: StoredDirectories | undefined
 }
 
-/** Pass it to `treeBlocks`. For each block of that, call `take`, then `pages`, then seal it unless taken. */
+/** Pass it to `treeBlocks`. For each block, call `take` and `queuePage`, then seal it unless taken. */
 export interface Packer extends DirectoryLayout {
   /** Holds the block back if it belongs to a small file, or to a directory that is already stored. */
   take(block: Block): Promise<boolean>
-  /** Encrypts the pages that are complete. The bytes of one are valid until the next. */
-  pages(): AsyncGenerator<Block, void> | undefined
+  /** Queues one of the pages that are complete. Undefined once there is none left. */
+  queuePage(): Promise<void> | undefined
   /** Whether a small file has kept a block of its own. */
   hasUnpackedFiles(): boolean
 }
@@ -94,7 +97,11 @@ interface Directory {
   files: number
 }
 
-export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored }: PackerOptions): Packer {
+export function createPacker(
+  secret: Uint8Array,
+  sealer: Sealer,
+  { queue, packs, stored }: PackerOptions
+): Packer {
   const key = keyFor(secret, 'pages')
   const open: Directory[] = []
   /** The groups that need a new page. */
@@ -152,19 +159,19 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
     // Only a file of the previous tree comes without its bytes.
     return readAgain(leaf, content) ?? (stored as StoredPages).read(cidWith(leaf.bytes, access as Uint8Array))
   }
-  async function* writePages(): AsyncGenerator<Block, void> {
-    if (closed !== undefined) {
-      packWaiting(closed)
-      addGroups(closed, closed.grouper.end())
-    }
-    for (const { id, members, links } of unwritten.splice(0)) {
-      const { block, access } = await sealer.sealPage(pageText(id, await Promise.all(members.map(bytesOf))))
+  const queueOne = async ({ id, members, links }: (typeof unwritten)[number]): Promise<void> => {
+    const files = concat(await Promise.all(members.map(bytesOf)))
+    const frame = queue.compress(files)
+    queue.add(async function* () {
+      const { block, access } = await sealer.sealPage(pageText(id, files, await frame()))
       links.push(...linksInto({ access, id }, members))
       yield block
-    }
-    for (const { cid, access } of closed?.pages.flat() ?? []) sealer.addPacked(cid, access)
-    closed = undefined
+    }, files.length)
   }
+  const queueLinks = ({ pages }: Directory): void =>
+    queue.add(() => {
+      for (const { cid, access } of pages.flat()) sealer.addPacked(cid, access)
+    })
 
   return {
     openDirectory() {
@@ -198,7 +205,7 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
       // The files are among the links, in the same order.
       for (const [i, link] of links.entries())
         if (link.name !== files[i - supplied.length]?.name) supplied.push(link.cid)
-      sealer.reuseDirectory(cid, node, supplied)
+      queue.add(() => void sealer.reuseDirectory(cid, node, supplied))
       closed = undefined
       reused = cid
     },
@@ -216,10 +223,18 @@ export function createPacker(secret: Uint8Array, sealer: Sealer, { packs, stored
       if (await packs(cid)) taken = { leaf: cid, node: undefined, content: new Uint8Array(bytes) }
       return taken !== undefined
     },
-    pages() {
+    queuePage() {
       // Files are read again only while no block is in the buffers that the walk reads into.
-      const isDue = closed !== undefined || (taken !== undefined && unwritten.length > 0)
-      return isDue ? writePages() : undefined
+      if (closed === undefined && taken === undefined) return undefined
+      if (closed !== undefined && unwritten.length === 0) {
+        packWaiting(closed)
+        addGroups(closed, closed.grouper.end())
+      }
+      const page = unwritten.shift()
+      if (page !== undefined) return queueOne(page)
+      if (closed !== undefined) queueLinks(closed)
+      closed = undefined
+      return undefined
     },
     hasUnpackedFiles: () => hasUnpackedFiles
   }

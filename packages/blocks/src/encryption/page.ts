@@ -26,8 +26,8 @@ const PAGE_PREFIX = Uint8Array.of(5)
 export const pageIdOf = (leaves: readonly CID[]): Uint8Array =>
   digest('sha2-256', concat(leaves.map((leaf) => leaf.bytes)))
 
-export const pageText = (id: Uint8Array, files: readonly Uint8Array[]): Plaintext =>
-  compressedText(concat(files), concat([PAGE_PREFIX, id]))
+export const pageText = (id: Uint8Array, files: Uint8Array, frame: Uint8Array | undefined): Plaintext =>
+  compressedText(files, concat([PAGE_PREFIX, id]), frame)
 
 export interface Abortable {
   signal?: AbortSignal | undefined

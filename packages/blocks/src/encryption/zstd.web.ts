@@ -8,6 +8,10 @@ export function compress(_bytes: Uint8Array): Uint8Array | undefined {
   return undefined
 }
 
+export async function compressAll(texts: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
+  return texts.map(compress)
+}
+
 /** Returns at most `length` bytes, which the caller must verify. @throws Error for a malformed frame */
 export async function decompress(frame: Uint8Array, length: number): Promise<Uint8Array> {
   const decoder = await import('fzstd').catch((cause: unknown) => {

@@ -1,12 +1,14 @@
-/** Zstandard jobs of the store, which run on the event loop or in a hashing thread. */
+/** Zstandard jobs, which run on the event loop or in a hashing thread. */
 import type { ZstdCodec } from './codec.ts'
 
 /**
  * `compress` takes blocks that lie end to end, and writes each frame at its block's offset in `output`.
+ * `compress-for-encryption` gives each frame `extraBytes` more space than its block.
  * The answer has the length of each result, or 0 for a block that does not shrink or a damaged frame.
  */
 export type ZstdJob = { input: Uint8Array; output: Uint8Array } & (
   | { zstd: 'compress'; lengths: readonly number[] }
+  | { zstd: 'compress-for-encryption'; lengths: readonly number[]; extraBytes: number }
   | { zstd: 'decompress' }
 )
 
@@ -27,10 +29,13 @@ export function zstdRunner(codec: ZstdCodec, blockBytesMax: number): (job: ZstdJ
     const { input, output } = job
     if (job.zstd === 'decompress') return [codec.decompress(input, output) ? output.length : 0]
     let end = 0
-    return job.lengths.map((length) => {
+    const extraBytes = job.zstd === 'compress' ? 0 : job.extraBytes
+    return job.lengths.map((length, i) => {
       const at = end
       end += length
-      return compress(input.subarray(at, end), Buffer.from(output.buffer, output.byteOffset + at, length))
+      const frame = Buffer.from(output.buffer, output.byteOffset + at + i * extraBytes, length + extraBytes)
+      const bytes = input.subarray(at, end)
+      return job.zstd === 'compress' ? compress(bytes, frame) : (codec.compress(bytes, frame) ?? 0)
     })
   }
 }

@@ -109,7 +109,8 @@ test('blocks are compressed and padded, and a small file takes one', async () =>
 test('another frame of the same leaf gets another key', async () => {
   const bytes = letters(50_000)
   const { compress } = zstd
-  const encrypt = () => encryptBlock(SECRET, compressedText(bytes, cidOf(bytes).bytes), newScratch())
+  const encrypt = () =>
+    encryptBlock(SECRET, compressedText(bytes, cidOf(bytes).bytes, onNode.compress(bytes)), newScratch())
   const usual = await encrypt()
   const params = { [zlib.constants.ZSTD_c_compressionLevel]: 6, [zlib.constants.ZSTD_c_checksumFlag]: 1 }
   zstd.compress = (input, output) =>

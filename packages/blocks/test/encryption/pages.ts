@@ -13,6 +13,7 @@ import { compressedNodeText, decompressNode } from '../../src/encryption/compres
 import { packedAccess } from '../../src/encryption/packed-access.ts'
 import { type Abortable, createPageReader, PAGE_BYTES_MAX, pageText } from '../../src/encryption/page.ts'
 import { rangeShards } from '../../src/encryption/range-shards.ts'
+import { compress } from '../../src/encryption/zstd.node.ts'
 import {
   type Block,
   cidOf,
@@ -31,6 +32,11 @@ import { Blocks, bytesOf, letters, listed, noise, rejects } from '../support/dag
 import { putPacked } from '../support/encrypted.ts'
 
 const test = suite('encrypted format 3')
+
+function textOfPage(files: readonly Uint8Array[]) {
+  const bytes = Buffer.concat(files)
+  return pageText(new Uint8Array(32), bytes, compress(bytes))
+}
 const SECRET = new Uint8Array(32).fill(7)
 const UNPOOLED = { take: (length: number) => new Uint8Array(length), give() {}, has: () => false }
 const scratch = newScratch()
@@ -155,7 +161,7 @@ function mutated(bytes: Uint8Array, random: () => number): Uint8Array {
 
 test('a damaged or oversized page gives the right file or is refused', async () => {
   const files = [letters(3_000), letters(2_000, 2)] as const
-  const text = pageText(new Uint8Array(32), files)
+  const text = textOfPage(files)
   const span = { start: 3_000, length: 2_000 }
   const refuses = async (change: Partial<Plaintext>, at = span) => {
     const { page, bytes } = await storePage({ ...text, ...change })
@@ -165,7 +171,7 @@ test('a damaged or oversized page gives the right file or is refused', async () 
   assert.not(await refuses({}))
   const tooLarge = concat([...files, new Uint8Array(PAGE_BYTES_MAX)])
   const bomb = zlib.zstdCompressSync(new Uint8Array(32 * 1024 * 1024))
-  assert.ok(await refuses(pageText(new Uint8Array(32), [tooLarge])))
+  assert.ok(await refuses(textOfPage([tooLarge])))
   assert.ok(await refuses({ bytes: tooLarge, length: tooLarge.length, trailer: undefined }))
   assert.ok(await refuses({ bytes: bomb, length: bomb.length }))
   assert.ok(await refuses({ trailer: { form: FORMS.node, count: 0 } }))
@@ -203,7 +209,7 @@ test('a damaged or oversized compressed node gives the right node or is refused'
 })
 
 test("a reader's abort or failure does not fail another reader of the page", async () => {
-  const { page, bytes } = await storePage(pageText(new Uint8Array(32), [LEAF.bytes]))
+  const { page, bytes } = await storePage(textOfPage([LEAF.bytes]))
   const access = packedAccess(page, { start: 0, length: LEAF.bytes.length })
   let fetches = 0
   const read = createPageReader<Abortable>(async (_, options) => {

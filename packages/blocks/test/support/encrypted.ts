@@ -4,6 +4,7 @@ import {
   createCdc,
   createPacker,
   createSealer,
+  createSealQueue,
   keyFor,
   type Root,
   type SealerOptions,
@@ -30,13 +31,14 @@ export function putCompressed(
 export function putPacked(tree: readonly TreeEntry[], secret: Uint8Array): ReturnType<typeof collect> {
   async function* packed(): AsyncGenerator<Block, Root> {
     const sealer = createSealer(secret, { compresses: async () => true })
-    const layout = createPacker(secret, sealer, { packs: async () => true })
+    const queue = createSealQueue()
+    const layout = createPacker(secret, sealer, { queue, packs: async () => true })
     const blocks = treeBlocks(tree, { layout })
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
       const isTaken = await layout.take(next.value)
-      const pages = layout.pages()
-      if (pages !== undefined) yield* copied(pages)
+      for (let page = layout.queuePage(); page !== undefined; page = layout.queuePage()) await page
+      yield* copied(queue.runAll())
       if (!isTaken) yield* copied(sealer.seal(next.value))
     }
     return yield* copied(sealer.end(next.value))

@@ -6,6 +6,7 @@ import {
   CODECS,
   createPacker,
   createSealer,
+  createSealQueue,
   type DirectoryLayout,
   isPacked,
   isVersion1,
@@ -42,30 +43,60 @@ export async function* encrypted(
   { stored, compresses, packs }: EncryptOptions
 ): UploadBlocks {
   const sealer = createSealer(secret, { compresses })
-  const packer = packs && createPacker(secret, sealer, { packs, stored: stored && storedPages(stored) })
+  const queue = createSealQueue()
+  const packer =
+    packs && createPacker(secret, sealer, { queue, packs, stored: stored && storedPages(stored) })
   const blocks = plain(packer)
   const unreported = { bytes: 0 }
   let hasTreeBlocks = false
+  /** The bytes of the files that were read since progress was last queued. */
+  let readBytes = 0
+
+  const queueProgress = (): void => {
+    const bytes = readBytes
+    readBytes = 0
+    queue.add(() => {
+      unreported.bytes += bytes
+    })
+  }
+  /** Returns whether the step needs the block's own bytes, which the next read may overwrite. */
+  const queueBlock = async (block: UploadBlock): Promise<boolean> => {
+    const { cid, bytes, beside } = block
+    if (cid.code !== CODECS.raw) {
+      queue.add(() => sealNode(block, sealer, stored), bytes.length)
+      return false
+    }
+    const access = beside === true ? await storedRecordLeaf(cid, { stored, compresses }) : undefined
+    if (access !== undefined) {
+      queue.add(() => sealer.keep({ cid, access, start: 0, bytes: bytes.length, beside: true }))
+      return false
+    }
+    const copy = (await compresses?.(cid)) === true ? new Uint8Array(bytes) : undefined
+    const frame = copy && queue.compress(copy)
+    queue.add(() => sealer.seal({ ...block, bytes: copy ?? bytes }, frame), bytes.length)
+    return copy === undefined
+  }
+
   try {
     let next = await blocks.next()
     for (; next.done !== true; next = await blocks.next()) {
       const { cid, bytes, beside } = next.value
       hasTreeBlocks ||= beside !== true
-      if (beside !== true && cid.code === CODECS.raw) unreported.bytes += bytes.length
+      if (beside !== true && cid.code === CODECS.raw) readBytes += bytes.length
       if (packer !== undefined && beside !== true) {
         const isTaken = await packer.take(next.value)
-        const pages = packer.pages()
-        if (pages !== undefined) yield* withProgress(pages, unreported)
+        for (let page = packer.queuePage(); page !== undefined; page = packer.queuePage()) {
+          queueProgress()
+          await page
+          if (queue.isFull()) yield* withProgress(queue.runExcess(), unreported)
+        }
         if (isTaken) continue
       }
-      if (stored !== undefined && cid.code !== CODECS.raw) yield* reuseStoredChildren(bytes, sealer, stored)
-      const access = beside === true ? await storedRecordLeaf(cid, { stored, compresses }) : undefined
-      const output =
-        access === undefined
-          ? sealer.seal(next.value)
-          : sealer.keep({ cid, access, start: 0, bytes: bytes.length, beside: true })
-      yield* withProgress(output, unreported, () => cid.code !== CODECS.raw)
+      queueProgress()
+      if (await queueBlock(next.value)) yield* withProgress(queue.runAll(), unreported)
+      else if (queue.isFull()) yield* withProgress(queue.runExcess(), unreported)
     }
+    yield* withProgress(queue.runAll(), unreported)
     const { cid, size, digests } = next.value
     // The tree is a single known file, so no directory has asked for it.
     if (stored !== undefined && !hasTreeBlocks)
@@ -77,6 +108,15 @@ export async function* encrypted(
   } finally {
     await blocks.return(undefined as never) // the source is closed even if the reader stops early
   }
+}
+
+async function* sealNode(
+  node: Block,
+  sealer: Sealer,
+  stored: StoredFiles | undefined
+): AsyncGenerator<UploadBlock, void> {
+  if (stored !== undefined) yield* reuseStoredChildren(node.bytes, sealer, stored)
+  for await (const block of sealer.seal(node)) yield { ...block, isInterior: true }
 }
 
 /**
@@ -126,7 +166,7 @@ async function* reuseStoredFile(
 async function* withProgress<T>(
   blocks: AsyncGenerator<Block, T>,
   unreported: { bytes: number },
-  isInterior: (block: Block) => boolean = () => false
+  isInterior = (block: UploadBlock): boolean => block.isInterior === true
 ): AsyncGenerator<UploadBlock, T> {
   let next = await blocks.next()
   for (; next.done !== true; next = await blocks.next()) {

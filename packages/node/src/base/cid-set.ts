@@ -8,7 +8,7 @@ import type { CID } from 'multiformats/cid'
 const DIGEST_WORDS = 4
 /** Words per entry: the digest prefix, then 1 if the entry is in use. */
 const WORDS = DIGEST_WORDS + 1
-const INITIAL_CAPACITY = 1_024
+const INITIAL_CAPACITY = 16
 
 export interface CidSet {
   has(cid: CID): boolean

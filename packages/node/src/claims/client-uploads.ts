@@ -26,7 +26,7 @@ import { rootsOf } from './trees.ts'
 import { putDirectly, targetsOfUpload } from './upload-targets.ts'
 import { type UploadedBlocks, uploadedBlocks } from './uploaded-blocks.ts'
 
-/** Uploads beyond this number have claims of their own. Each takes at least 60 kB. */
+/** Uploads beyond this number have claims of their own. */
 const UPLOADS_MAX = 512
 /** Blocks and links that all uploads list together, at about 40 bytes each. */
 const ENTRIES_MAX = 2_000_000
@@ -117,8 +117,9 @@ export function createClientUploads(state: ClaimsState, journals: DirectJournals
     },
     onCommitted(record, added) {
       const passed = claimingFor(record.id).filter(({ target }) => target.sequence <= claimSequence(record))
+      const retained = passed.length === 0 ? [] : [...blocksOfRecord(record, added)]
       for (const { upload, uploadId, journal } of passed) {
-        if (upload.blocks.isBelow(blocksOfRecord(record, added))) background(state.shell, journal.clear())
+        if (upload.blocks.isBelow(retained)) background(state.shell, journal.clear())
         if (upload.isFinished) background(state.shell, close(uploadId, upload))
       }
     },
