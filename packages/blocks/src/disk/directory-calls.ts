@@ -7,7 +7,7 @@ import { setImmediate as nextTick } from 'node:timers/promises'
 
 export type DirectoryCalls = Pick<typeof fs.promises, (typeof NAMES)[number]>
 
-const NAMES = ['readdir', 'stat', 'lstat', 'readlink', 'mkdir', 'chmod', 'lutimes', 'rename'] as const
+const NAMES = ['readdir', 'stat', 'lstat', 'readlink', 'mkdir', 'chmod', 'lutimes'] as const
 /** Synchronous calls after which signals and sockets get a turn. */
 const CALLS_PER_TICK = 32
 

@@ -13,7 +13,7 @@ import { renameWithRetry } from './rename.ts'
 import { localPart, openPart, PART_MODE, READ_AHEAD_PER_FILE, sameContent, statOf } from './resume.ts'
 import { isZeros, setAttributes, writeAll } from './write-file.ts'
 import { conflictError, type FileEntry, type Job, leaveOut, postpone, skipUnwritable } from './write-job.ts'
-import { isFree, SMALL_BYTES, writeSmall } from './write-small.ts'
+import { isFree, SMALL_BYTES } from './write-small.ts'
 
 /** Concurrent file writes: enough to hide network latency and to batch requests. */
 const CONCURRENT_FILES = 64
@@ -23,7 +23,7 @@ const CONCURRENT_FILES = 64
  */
 const CONCURRENT_BYTES = 32 * 1024 * 1024
 const FILE_BYTES_COUNTED = 16 * 1024 * 1024
-/** The limit for small files written synchronously, which hold no descriptor while they wait. */
+/** The limit for small files, which hold no descriptor while they wait. */
 const CONCURRENT_SMALL_FILES = 512
 
 /** Waits for a free write slot, then writes in the background. */
@@ -65,24 +65,25 @@ export async function startFile(job: Job, file: FileWrite): Promise<void> {
   running.add(task)
 }
 
-/** Whether the file is a single small leaf to be written synchronously. */
+/** Whether the file is a single small leaf, to be written in a batch. */
 function isSmall({ options }: Job, { cid, leaf = cid, size }: FileEntry): boolean {
   return options.atOnce === true && leaf.code === CODECS.raw && size <= SMALL_BYTES
 }
 
 /** Returns false if the file, or a partial download of it, already exists. */
-async function writeSmallSync(job: Job, write: FileWrite): Promise<boolean> {
+async function writeInBatch(job: Job, write: FileWrite): Promise<boolean> {
   const { path, entry } = write
-  const { cid, leaf = cid, size } = entry
+  const { cid, leaf = cid, size, attributes } = entry
   if (!isFree(path)) return false
   const bytes = await bytesAt(leaf, job.getBlock)
   if (leaf !== cid && bytes.length !== size) return false // the general path reports that
   if (job.failure !== undefined) throw job.failure.error
   const part = partOf(write)
-  if (!writeSmall(path, part, bytes, partModeOf(entry))) return false
+  const step = await job.small.write({ path, part, partMode: partModeOf(entry), bytes, attributes })
+  if (step === 'none') return false
   const { length } = bytes
   if (!isInlined(leaf)) job.options.done?.(bytes)
-  await finishPart(job, write, part)
+  if (step !== 'renamed') await finishPart(job, write, part, step === 'synced')
   job.written.files++
   report(job, path, length, 0, true)
   return true
@@ -90,7 +91,7 @@ async function writeSmallSync(job: Job, write: FileWrite): Promise<boolean> {
 
 async function writeFile(job: Job, write: FileWrite): Promise<void> {
   const { path, entry } = write
-  if (isSmall(job, entry) && (await writeSmallSync(job, write))) return
+  if (isSmall(job, entry) && (await writeInBatch(job, write))) return
   const { cid, attributes } = entry
   const existing = await statOf(path)
   if (existing?.isSymbolicLink() && job.options.overwrite !== true)
@@ -134,13 +135,12 @@ const partOf = ({ path, entry }: FileWrite): string =>
 const partModeOf = ({ attributes }: FileEntry): number => (attributes?.mode === undefined ? 0o666 : PART_MODE)
 
 /** Syncs a complete part and renames it. Succeeds if another process has put the same content there first. */
-async function finishPart(job: Job, write: FileWrite, part: string): Promise<void> {
+async function finishPart(job: Job, write: FileWrite, part: string, isSynced = false): Promise<void> {
   const { path, entry } = write
   const change = () => setAttributes(part, entry.attributes, job.calls)
-  const rename = isSmall(job, entry) && process.platform !== 'win32' ? job.calls.rename : renameWithRetry
   try {
-    await job.sync({ path, part, change })
-    await onDisk(path, () => rename(diskPath(part), diskPath(path)))
+    if (!isSynced) await job.sync({ path, part, change })
+    await onDisk(path, () => renameWithRetry(diskPath(part), diskPath(path)))
   } catch (error) {
     const existing = CairnError.is(error, 'NOT_FOUND') ? await statOf(path) : undefined
     if (existing?.isFile() !== true || !(await sameContent(write, path, entry.cid, existing.size)))

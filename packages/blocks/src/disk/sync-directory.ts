@@ -6,9 +6,13 @@ import { hasCode } from './error.ts'
  * Some network file systems lack the call (EINVAL, ENOTSUP), and commit before they reply. Windows flushes
  * only a file that is open for writing (EPERM), and NTFS journals its directories.
  */
-const UNSUPPORTED_CODES = ['EINVAL', 'ENOTSUP', ...(process.platform === 'win32' ? ['EPERM', 'EISDIR'] : [])]
+export const UNSUPPORTED_SYNC_CODES = [
+  'EINVAL',
+  'ENOTSUP',
+  ...(process.platform === 'win32' ? ['EPERM', 'EISDIR'] : [])
+]
 
-export const isSyncUnsupported = (cause: unknown): boolean => hasCode(cause, UNSUPPORTED_CODES)
+export const isSyncUnsupported = (cause: unknown): boolean => hasCode(cause, UNSUPPORTED_SYNC_CODES)
 
 type Open = (path: string, flags: 'r') => Promise<{ sync(): Promise<void>; close(): Promise<void> }>
 

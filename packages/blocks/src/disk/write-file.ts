@@ -48,6 +48,6 @@ export async function setAttributes(
 }
 
 /** Passed as text: Node replaces a negative number, a time before 1970, with the current time. */
-function timeText({ seconds, nanoseconds }: NonNullable<Attributes['mtime']>): string {
+export function timeText({ seconds, nanoseconds }: NonNullable<Attributes['mtime']>): string {
   return String(seconds + nanoseconds / 1e9)
 }

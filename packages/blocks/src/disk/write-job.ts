@@ -12,6 +12,7 @@ import { isEntryError } from './error.ts'
 import { type aliasTest, type FileWrite, POSTPONED_MAX, type Postponed } from './postponed.ts'
 import { inodeClaims } from './shared-inodes.ts'
 import { createSync, type Sync } from './syncs.ts'
+import { createSmallWriter, type SmallWriter } from './write-small.ts'
 
 export interface WriteProgress {
   /** The path on disk. */
@@ -37,8 +38,8 @@ export interface WriteTreeOptions extends WalkOptions {
   /** Returns the attributes to apply to a file, in place of the stored ones. */
   fileAttributes?: (entry: WalkEntry) => Attributes | undefined
   /**
-   * Write small files synchronously, blocking the event loop. For otherwise idle processes: ten thousand
-   * small files take a quarter of the time.
+   * Write small files in batches, and use calls that block the event loop. For otherwise idle processes: ten
+   * thousand small files take a quarter of the time.
    */
   atOnce?: boolean
   onProgress?: (progress: WriteProgress) => void
@@ -98,8 +99,9 @@ export interface Job {
   readonly options: WriteTreeOptions
   readonly calls: DirectoryCalls
   readonly sync: Sync
+  readonly small: SmallWriter
   readonly running: Set<Promise<void>>
-  /** The running writes that are not synchronous. */
+  /** The running writes that are not in a batch. */
   runningLarge: number
   runningBytes: number
   /** Called when a running write ends. */
@@ -130,6 +132,7 @@ export function startJob(getBlock: GetBlock, target: string, options: WriteTreeO
     options,
     calls: directoryCalls(options.atOnce),
     sync: createSync(options.atOnce),
+    small: createSmallWriter(),
     running: new Set(),
     runningLarge: 0,
     runningBytes: 0,

@@ -53,6 +53,8 @@ export async function writeTree(
   } catch (error) {
     for (const { path, attributes } of job.unlocked.reverse()) await setAttributes(path, attributes)
     throw error
+  } finally {
+    await job.small.close()
   }
   await finishDirectories(job)
   job.skipped.check()
