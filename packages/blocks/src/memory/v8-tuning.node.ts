@@ -42,7 +42,7 @@ const BUSY_MS = 8_000
 const GROWTH_BYTES = 24 * 1024 * 1024
 /** With a large live heap a full collection is slow, so the growth has a lower bound. */
 const GROWTH_PERCENT_MIN = 25
-const GROWTH_PERCENT_MAX = 100
+const GROWTH_PERCENT_MAX = 300
 /**
  * Promoted garbage costs full collections, whose time grows with the live heap. From this size on, it pays to
  * let whole batches of blocks die young.
