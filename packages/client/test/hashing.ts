@@ -1,7 +1,10 @@
 // own process
 import { spawnSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { CHUNK_BYTES, cidOf, fileBlocks, type WriteOptions } from '@cairn/blocks'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import * as inBrowsers from '../src/nodes/hashing.web.ts'
 
 const hashing = suite('hashing')
 
@@ -30,6 +33,19 @@ hashing('without SHA instructions, workers verify blocks and detect corruption',
   const { asked: requested, code } = JSON.parse(`${stdout}`)
   assert.is(code, 'BLOCK_CORRUPT')
   if (process.arch === 'x64') assert.ok(requested > 0, 'none went to a thread')
+})
+
+hashing('in browsers, WebCrypto gives the same leaves, and detects corruption', async () => {
+  for (const length of [0, 100, 20_000, 2 * CHUNK_BYTES + 5]) {
+    const source = [randomBytes(length)]
+    const cidsOf = (options: WriteOptions) =>
+      Array.fromAsync(fileBlocks(source, options), ({ cid }) => `${cid}`)
+    assert.equal(await cidsOf({ leaves: inBrowsers.leavesOf }), await cidsOf({}))
+  }
+  const bytes = randomBytes(20_000)
+  await inBrowsers.verifySoon(cidOf(bytes), bytes)
+  const corrupt = inBrowsers.verifySoon(cidOf(bytes), randomBytes(20_000))
+  assert.is(await corrupt?.catch((error) => error.code), 'BLOCK_CORRUPT')
 })
 
 hashing.run()

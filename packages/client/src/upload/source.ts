@@ -77,7 +77,9 @@ function contentOf(blob: Blob): Content {
 /** Reads by slices, because jsdom's Blob has no `stream`. */
 async function* piecesOfBlob(blob: Blob): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < blob.size; at += PIECE_BYTES) {
-    yield new Uint8Array(await blob.slice(at, at + PIECE_BYTES).arrayBuffer())
+    // A slice of a file costs Chromium a call to another process.
+    const piece = blob.size <= PIECE_BYTES ? blob : blob.slice(at, at + PIECE_BYTES)
+    yield new Uint8Array(await piece.arrayBuffer())
   }
 }
 
