@@ -18,6 +18,7 @@ export function webDriver(signInUrl: () => Promise<string>, { encrypt }: { encry
     try {
       const page = await browser.newPage()
       page.setDefaultTimeout(STEP_TIMEOUT_MS)
+      await page.addInitScript(hideBodies)
       const url = await signInUrl()
       // An upload before the unlock would ask for the phrase.
       await Promise.all([page.goto(url), encrypt && page.waitForResponse('**/v1/wrapping-key')])
@@ -28,6 +29,13 @@ export function webDriver(signInUrl: () => Promise<string>, { encrypt }: { encry
       await browser.close()
     }
   }
+}
+
+/** Playwright copies each request body, at 10 MB/s, unless it is a Blob. That costs the page a fifth more. */
+function hideBodies(): void {
+  const { fetch } = globalThis
+  globalThis.fetch = (input, init) =>
+    fetch(input, init?.body instanceof Uint8Array ? { ...init, body: new Blob([init.body]) } : init)
 }
 
 async function upload(page: Page, { input, time }: Trial): Promise<void> {
