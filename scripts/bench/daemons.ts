@@ -14,8 +14,9 @@ const OUTPUT_BYTES_MAX = 256 * 1024 * 1024
 const READY_TIMEOUT_MS = 120_000
 /** Servers are idle when together they use at most this share of one core over one window. */
 const IDLE_CORES = 0.25
-const IDLE_WINDOW_MS = 300
-const IDLE_TIMEOUT_MS = 10_000
+/** It outlasts the pause before Cairn's deferred compression, which must not run in another system's turn. */
+const IDLE_WINDOW_MS = 1_000
+const IDLE_TIMEOUT_MS = 60_000
 
 const execute = promisify(execFile)
 

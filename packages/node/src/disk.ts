@@ -57,6 +57,7 @@ export async function openDisk(parts: DiskParts) {
     counters: parts.counters,
     nowMs: parts.wallClock.plausibleMs, // a tombstone of 1970 would expire as soon as the clock is set
     isCompressing: parts.compression.isOn,
+    requestedAtMs: () => running.value?.foregroundAtMs() ?? performance.now(),
     ...(prover && { prove: prover.prove }),
     unsignedOwner: () => running.value && unsignedOwner(running.value),
     onLost: (...one) => {

@@ -72,6 +72,8 @@ export function startRuntime(
     surplusShare: isAmongFriends(network) ? FRIENDS_SURPLUS_SHARE : undefined
   })
   const names = new Map(savedNames)
+  const reportServed = throttled(SERVED_MS, () => loop.dispatch({ type: 'served' }))
+  let foregroundAtMs = Number.NEGATIVE_INFINITY
   const runtime: Runtime = {
     ...resources,
     ...lifetimeOf(ending),
@@ -80,7 +82,11 @@ export function startRuntime(
     coreRequests: new Map(),
     dispatch: loop.dispatch,
     eventsProcessed: loop.taken,
-    recordForeground: throttled(SERVED_MS, () => loop.dispatch({ type: 'served' })),
+    recordForeground() {
+      foregroundAtMs = performance.now()
+      reportServed()
+    },
+    foregroundAtMs: () => foregroundAtMs,
     nameOf: (peer) => currentNameOf(resources, peer) ?? names.get(peer) ?? nameOf(peer),
     recordName: (peer, name) => void names.set(peer, name),
     transport: countingTransport(transport, counters),

@@ -24,4 +24,6 @@ export interface DiskOptions extends StoreOptions {
   memory?: (length: number) => Uint8Array
   /** Whether new blocks are stored compressed. Default: never, even if they arrive so. */
   isCompressing?: () => boolean
+  /** When a request was last served, by `performance.now()`. Deferred compression yields to requests. */
+  requestedAtMs?: () => number
 }

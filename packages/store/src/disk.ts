@@ -149,6 +149,7 @@ export class DiskStore implements Volume {
       ...parts,
       nowMs: Date.now,
       isCompressing: () => this.#isCompressing?.() === true,
+      requestedAtMs: options.requestedAtMs ?? (() => Number.NEGATIVE_INFINITY),
       migrateOne: (context) => convertClaims(context, unsignedOwner()),
       onSaved,
       onError: (error) => onError(this.#noticed(error)),
@@ -220,6 +221,7 @@ export class DiskStore implements Volume {
     }
     try {
       await this.#files.watchdog.guard(() => this.#order.run(keys, prepare(), submit))
+      this.#background.onPut()
     } catch (cause) {
       if (CairnError.is(cause, 'FULL')) this.#background.wake()
       throw this.#noticed(cause)

@@ -52,6 +52,8 @@ interface EventLoop {
   eventsProcessed(): Promise<void>
   /** Reports foreground traffic, so that repair is throttled. */
   recordForeground(): void
+  /** The time of its last call, by `performance.now()`. */
+  foregroundAtMs(): number
 }
 
 interface Lifetime {

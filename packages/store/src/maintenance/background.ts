@@ -7,7 +7,7 @@ import { CairnError } from '@cairn/core'
 import { verifyTables } from '../catalog/index-tables.ts'
 import { ALIGN_BYTES } from '../segments/format.ts'
 import { compactOne, purgeSegments } from './compact.ts'
-import { compressOne } from './compress.ts'
+import { awaitsCompression, compressOne } from './compress.ts'
 import type { CompactContext } from './evacuate.ts'
 import { RateLimiter } from './rate-limiter.ts'
 import type { Salvaged, SegmentLoss } from './salvage.ts'
@@ -23,8 +23,8 @@ const SCRUB_IDLE_MS = 60_000
 const INDEX_CHECK_INTERVAL_MS = 24 * 60 * 60 * 1000
 /** Polling interval of an idle compactor, ms. */
 const COMPACT_IDLE_MS = 10_000
-/** Deferred compression starts after this long without a read or write of a segment, ms. */
-const COMPRESS_IDLE_MS = 5_000
+/** Deferred compression starts after this long without a request, which is checked twice as often, ms. */
+const COMPRESS_IDLE_MS = 500
 /** A quarter of an old disk's write throughput. */
 export const COMPACT_BYTES_PER_SECOND = 32 * 1024 * 1024
 
@@ -34,6 +34,8 @@ export interface BackgroundContext
   segments: ScrubContext['segments']
   compactBytesPerSecond: number
   isCompressing(): boolean
+  /** When the store's owner last served a request, on the monotonic clock. */
+  requestedAtMs(): number
   /** One step of a migration, when nothing needs compaction. Resolves with false if there is none. */
   migrateOne(context: CompactContext): Promise<boolean>
   /** Wall clock for the stored scrub times, ms since 1970. */
@@ -62,6 +64,9 @@ export class Background {
   #indexReadMs = performance.now()
   /** Pending calls of `compactNow` and `purge`. They suspend the rate limit. */
   #urgentCompactions = 0
+  #putAtMs = Number.NEGATIVE_INFINITY
+  /** Whether the compactor polls for an idle moment. */
+  #isWaitingToCompress = false
 
   constructor(context: BackgroundContext) {
     this.#context = context
@@ -103,6 +108,17 @@ export class Background {
   /** Wakes the compactor, after a deletion or a write rejected with FULL. */
   wake(): void {
     this.#compactLimiter.wake()
+  }
+
+  /** Call it after each put. */
+  onPut(): void {
+    const { segments, writer, isCompressing } = this.#context
+    this.#putAtMs = performance.now()
+    const active = segments.get(writer.segment)
+    if (this.#isWaitingToCompress || active === undefined || !awaitsCompression(active) || !isCompressing())
+      return
+    this.#isWaitingToCompress = true
+    this.wake()
   }
 
   async stop(): Promise<void> {
@@ -234,13 +250,16 @@ export class Background {
     const hasCompacted = await this.#exclusive(() =>
       this.#compactOne({ ...this.#context, limiter: this.#compactLimiter })
     )
-    return hasCompacted ? 0 : COMPACT_IDLE_MS
+    if (hasCompacted) return 0
+    const { segments, isCompressing } = this.#context
+    this.#isWaitingToCompress = isCompressing() && segments.values().some(awaitsCompression)
+    return this.#isWaitingToCompress && !this.#hasNoRequests() ? COMPRESS_IDLE_MS / 2 : COMPACT_IDLE_MS
   }
 
   async #compactOne(context: CompactContext): Promise<boolean> {
-    const { migrateOne, isCompressing, files, nowMs } = this.#context
+    const { migrateOne, isCompressing, nowMs } = this.#context
     if ((await compactOne(context)) || (await migrateOne(context))) return true
-    const isIdle = this.#urgentCompactions > 0 || performance.now() - files.usedAtMs >= COMPRESS_IDLE_MS
+    const isIdle = () => this.#urgentCompactions > 0 || this.#hasNoRequests()
     return isCompressing() && (await compressOne(context, { isIdle, nowMs: nowMs() }))
   }
 
@@ -261,6 +280,10 @@ export class Background {
     this.#lost += this.#report.lost.splice(0).length
     await catalog.setScrubbed({ segment: 0, offset: 0 })
     return 1
+  }
+
+  #hasNoRequests(): boolean {
+    return performance.now() - Math.max(this.#putAtMs, this.#context.requestedAtMs()) >= COMPRESS_IDLE_MS
   }
 
   #isIdle(): boolean {

@@ -19,22 +19,30 @@ const SAMPLE_BYTES_MAX = 32 * 1024
 /** A segment waits this long for an idle store, ms. It outlasts most imports, which need the CPU. */
 const DEFERRAL_MS_MAX = 6 * 3_600_000
 
-/** Samples or compresses one segment. Returns false if none is due. */
+/** Whether a segment is still to be sampled or compressed. */
+export const awaitsCompression = (row: SegmentRow): boolean => hasGrown(row) || pays(row)
+
+/**
+ * Samples or compresses one segment. Returns false if none is due. It stops when a request arrives, and the
+ * next call continues with the blocks that are left.
+ */
 export async function compressOne(
   context: CompactContext,
-  { isIdle, nowMs }: { isIdle: boolean; nowMs: number }
+  { isIdle, nowMs }: { isIdle(): boolean; nowMs: number }
 ): Promise<boolean> {
   const { segments, writer, freeSpace } = context
   if (writer.readOnly) return false
   const isUrgent = isScarce(freeSpace)
-  const isDue = ({ madeAtMs = 0 }: SegmentRow) => isIdle || isUrgent || nowMs - madeAtMs > DEFERRAL_MS_MAX
-  const [segment, row] = [...segments].find(([, one]) => isDue(one) && (hasGrown(one) || pays(one))) ?? []
+  const isDue = ({ madeAtMs = 0 }: SegmentRow) => isUrgent || nowMs - madeAtMs > DEFERRAL_MS_MAX || isIdle()
+  const [segment, row] = [...segments].find(([, one]) => awaitsCompression(one) && isDue(one)) ?? []
   if (segment === undefined || row === undefined) return false
-  if (hasGrown(row)) await sample(context, segment, row)
-  if (context.limiter.stopped) return false
-  if (!pays(segments.get(segment) as SegmentRow)) return true
+  if (hasGrown(row)) {
+    await sample(context, segment, row)
+    return !context.limiter.stopped
+  }
   if (segment === writer.segment) await writer.seal()
-  if (!(await evacuate(context, segment, { isThrottled: !isUrgent, compresses: true }))) return false
+  const options = { isThrottled: !isUrgent, compresses: true, shouldStop: () => !isDue(row) }
+  if (!(await evacuate(context, segment, options))) return false
   await dropSegment(context, segment)
   return true
 }

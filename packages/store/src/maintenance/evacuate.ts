@@ -41,6 +41,8 @@ interface EvacuateOptions {
   claimsOnly?: boolean
   /** Compress the blocks that are stored uncompressed. */
   compresses?: boolean
+  /** Asked after each write. */
+  shouldStop?(): boolean
 }
 
 interface Evacuation extends EvacuateOptions {
@@ -121,7 +123,7 @@ async function write(job: Evacuation): Promise<boolean> {
   if (ops.length > 0) await writer.submit(job.compresses ? await withFrames(ops) : ops, true)
   if (job.isThrottled) await limiter.spend(job.bytes)
   job.bytes = 0
-  return !limiter.stopped
+  return !limiter.stopped && job.shouldStop?.() !== true
 }
 
 async function withFrames(ops: readonly Op[]): Promise<Op[]> {
