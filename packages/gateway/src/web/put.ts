@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { checkAcceptsPlaintext } from '@cairn/blocks'
 import { CairnError, expiredEncryption, fromRefName, isPersonal, sized, toRefName } from '@cairn/core'
 import type { OpenBucket } from '@cairn/node'
-import { addObject, mayOnlyAdd } from '@cairn/node'
+import { addObject, INLINE_FILE_BYTES_MAX, mayOnlyAdd } from '@cairn/node'
 import { bucketIn, changeObject, type Principal } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
 import { conditionOf } from '../http/conditions.ts'
@@ -12,6 +12,7 @@ import { COPIED, readBody } from '../http/request-body.ts'
 import { sendJson } from '../http/streams.ts'
 import { withAdmission } from '../http/upload-admission.ts'
 import { quotaExcess } from '../s3/quota.ts'
+import { payloadOf } from '../s3/request.ts'
 import type { Address } from './address.ts'
 import { typeByName } from './content-type.ts'
 import type { Site } from './request.ts'
@@ -103,14 +104,18 @@ async function putFile(
   if (bucket !== undefined && bytes > 0) await refuseEarly(bucket, { key, bytes, isAddOnly, ...condition })
   const files = bucket?.encrypted ?? site.files
   const body = withAdmission(readBody(req, COPIED), res)
-  const file = await files.put(body, { signal, bucket: bucket?.uploadTarget?.() })
+  const file = await files.put(body, {
+    signal,
+    inline: bytes <= INLINE_FILE_BYTES_MAX,
+    bucket: bucket?.uploadTarget?.()
+  })
   try {
     const { cid, size } = file
     const etag = Buffer.from(file.md5).toString('hex')
     const type = typeFor(req.headers['content-type'], key)
     const object = { cid, size, etag, modifiedMs: nowMs, ...(type === undefined ? {} : { type }) }
     const store = isAddOnly ? addObject : changeObject
-    await store(site.buckets, bucketIn({ name }), { key, object, upload: file.upload, ...condition })
+    await store(site.buckets, bucketIn({ name }), { key, object, ...payloadOf(file), ...condition })
     return { name: fromRefName(name), key, cid, size, etag }
   } finally {
     await file.release()
