@@ -204,7 +204,8 @@ function nextRoute(
       waiting,
       (to) => !lines.needsRelay(self, to) && !isBypassed(timeouts, to, pass.nowMs)
     )
-    return directTo(leastBy(first, (to) => finishMs(pass, block, to)))
+    const bestRate = Math.max(...first.map((to) => pathBytesPerMs(lines.uplink, to)))
+    return directTo(leastBy(first, (to) => finishMs(pass, block, to, bestRate)))
   }
   const next = preferring(waiting, (to) => withoutRelay(holders, to).length > 0)
   const to = next.find((peer) => loadOf(pass, peer).fetching < forwardWindowOf(pass, peer))
@@ -226,13 +227,20 @@ function preferring(peers: readonly PeerId[], isPreferred: (peer: PeerId) => boo
   return preferred.length > 0 ? preferred : peers
 }
 
-/** When a block that is first sent to `to` will have arrived there and been passed on, from now. */
-function finishMs(pass: Pass, { size }: BlockWrite, to: PeerId): number {
+/**
+ * When a block that is first sent to `to` will have arrived there and been passed on, from now. A slow line
+ * is also charged for what it still has to fetch. Otherwise that backlog would count only against its fast
+ * forwarder, and drive the next blocks to the slow line.
+ * @param bestRate that of the fastest candidate, bytes per ms
+ */
+function finishMs(pass: Pass, { size }: BlockWrite, to: PeerId, bestRate: number): number {
   const { lines, timeouts } = pass.writes
   if (isBypassed(timeouts, to, pass.nowMs)) return Number.POSITIVE_INFINITY
-  const { sending, forwarding } = loadOf(pass, to)
+  const { sending, fetching, forwarding } = loadOf(pass, to)
+  const rate = pathBytesPerMs(lines.uplink, to)
+  const backlogMs = fetching / rate - fetching / bestRate
   const onwardBytes = mayForward(pass, to) ? forwarding : FORWARD_WINDOW.bytesMax
-  return (sending + size) / pathBytesPerMs(lines.uplink, to) + onwardBytes / uplinkBytesPerMs(lines.uplink)
+  return (sending + size) / rate + backlogMs + onwardBytes / uplinkBytesPerMs(lines.uplink)
 }
 
 /** A block does not wait for its first copy if that went to a peer whose line has turned out to be slow. */

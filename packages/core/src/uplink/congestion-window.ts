@@ -23,6 +23,8 @@ const CLEAR_PERIODS = 2
 const MOSTLY = 0.85
 /** A queue of this many times the target shows a full line, even if the window is not full. */
 const OVERFULL_FACTOR = 4
+/** A single full period lowers the uplink's rate to no less than this share. */
+const DOUBTED_SHARE = 3 / 4
 
 export interface Bottleneck {
   inFlightBytes: number
@@ -41,6 +43,8 @@ export interface Bottleneck {
   lateMs: number
   /** The rate in the previous period. */
   lastBytesPerMs: number
+  /** Whether that period met a full line. */
+  wasFull: boolean
   /** Whether the window still grows at `STARTUP_GAIN`. */
   isStarting: boolean
 }
@@ -93,6 +97,7 @@ export function createBottleneck(): Bottleneck {
     clearPeriods: 0,
     lateMs: 0,
     lastBytesPerMs: 0,
+    wasFull: false,
     isStarting: true
   }
 }
@@ -176,14 +181,22 @@ function endPeriod(bottleneck: Bottleneck, period: Period, receiversMin: number,
   const { sentBytes, deliveredBytes, fullBytes, clearBytes, sinceMs } = period
   const elapsedMs = nowMs - sinceMs
   const sustained = Math.min(sentBytes, deliveredBytes) / elapsedMs
-  if (fullBytes >= MOSTLY * deliveredBytes && period.delayed.size >= receiversMin) {
+  const isFull = fullBytes >= MOSTLY * deliveredBytes && period.delayed.size >= receiversMin
+  if (isFull) {
+    // One receiver may be slow, and the other in TCP's slow start. A full line stays full for another period.
+    const isInDoubt = receiversMin > 1 && bottleneck.isMeasured && !bottleneck.wasFull
     bottleneck.isMeasured = true
     bottleneck.isStarting = false
     const mayBePause = elapsedMs < PAUSE_MS_MAX
-    bottleneck.bytesPerMs = Math.max(deliveredBytes / elapsedMs, mayBePause ? bottleneck.lastBytesPerMs : 0)
+    bottleneck.bytesPerMs = Math.max(
+      deliveredBytes / elapsedMs,
+      mayBePause ? bottleneck.lastBytesPerMs : 0,
+      isInDoubt ? DOUBTED_SHARE * bottleneck.bytesPerMs : 0
+    )
     bottleneck.burstBytes = period.burstBytes
   } else bottleneck.bytesPerMs = Math.max(bottleneck.bytesPerMs, sustained)
   bottleneck.lastBytesPerMs = sustained
+  bottleneck.wasFull = isFull
   bottleneck.clearPeriods = clearBytes > MOSTLY * deliveredBytes ? bottleneck.clearPeriods + 1 : 0
   if (bottleneck.clearPeriods >= CLEAR_PERIODS) bottleneck.isStarting = true
 }

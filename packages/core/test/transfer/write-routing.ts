@@ -9,6 +9,8 @@ import {
   type WriteAction,
   writesTick
 } from '../../src/transfer/write.ts'
+import { createBottleneck } from '../../src/uplink/congestion-window.ts'
+import { createPathDelay } from '../../src/uplink/path-delay.ts'
 import { CONFIG, holdersOf, keyIn, peer } from '../support/data.ts'
 
 type Send = WriteAction & { type: 'send-blocks' }
@@ -36,6 +38,28 @@ routing('a forwarder is used again once its recipient turns out to be unreachabl
   assert.equal([forwarded.forwarder, direct.to, direct.forwarder], [first.to, forwarded.to, undefined])
   const replacement = next(onSendEnd(writes, holders, { transfer: direct.transfer, reason: 'closed' }, 0))
   assert.is(replacement.forwarder, first.to)
+})
+
+routing("a slow line's backlog at its forwarder does not drive the next blocks to that line", () => {
+  const holders = holdersOf(2)
+  const writes = createWrites(peer(99), CONFIG)
+  const { uplink } = writes.lines
+  Object.assign(uplink, { isLocal: () => false })
+  Object.assign(uplink.bottleneck, { isMeasured: true, bytesPerMs: 300 })
+  const [fast, slow] = [peer(0), peer(1)]
+  for (const one of [fast, slow]) uplink.reporting.add(one)
+  const bottleneck = { ...createBottleneck(), isMeasured: true, bytesPerMs: 110 }
+  uplink.paths.set(slow, { bottleneck, delay: createPathDelay() })
+  const sendsOf = (actions: readonly WriteAction[]) =>
+    [...actions, ...writesTick(writes, holders, 0)].filter((action) => action.type === 'send-blocks')
+  for (const [put, size] of [2 ** 20, 300_000].entries()) {
+    const entries = [{ key: keyIn(put), replicas: 2, bytes: true, size }]
+    const [first] = sendsOf(startPut(writes, holders, { put, ack: 'all', entries }, 0))
+    assert.is(first?.to, fast)
+    const items = [{ key: keyIn(put), outcome: 'held' as const }]
+    const [second] = sendsOf(onAnswered(writes, holders, { transfer: first?.transfer as number, items }, 0))
+    assert.equal([second?.to, second?.forwarder], [slow, fast])
+  }
 })
 
 routing.run()
