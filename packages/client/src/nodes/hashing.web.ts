@@ -19,7 +19,7 @@ const NATIVE_BYTES_MIN = 16 * 1024
 
 /** Undefined if the bytes are to be hashed inline. WebCrypto refuses shared memory. */
 function nativeSha256(bytes: Uint8Array): Promise<Uint8Array> | undefined {
-  if (bytes.length < NATIVE_BYTES_MIN || !(bytes.buffer instanceof ArrayBuffer)) return undefined
+  if (bytes.length < NATIVE_BYTES_MIN || 'growable' in bytes.buffer) return undefined
   return globalThis.crypto.subtle
     ?.digest('SHA-256', bytes as BufferSource)
     .then((hash) => new Uint8Array(hash))
