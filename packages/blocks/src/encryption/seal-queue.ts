@@ -11,6 +11,12 @@ const BATCH_BYTES = 400 * 1024
 /** Limits on the waiting steps. They keep each thread supplied with several batches. */
 const QUEUED_BYTES_MAX = 4 * 1024 * 1024
 const QUEUED_STEPS_MAX = 2_048
+/**
+ * The queue holds at most this share of what has left it in about the last second, beyond the bytes of one
+ * burst. So it is empty on a slow line, where an interrupted backup would have to send it before it can save
+ * a partial state.
+ */
+const LOOKAHEAD = { share: 1 / 5, decayMs: 1_000, burstBytes: 4 * 1024 * 1024 }
 
 /** The bytes of a block are valid until the next is requested. */
 export type SealStep = () => AsyncIterable<Block> | undefined
@@ -46,13 +52,22 @@ export function createSealQueue(): SealQueue {
     return batch.frames
   }
   const startEarly = (): void => void start(filling).catch(() => {}) // its steps get the error
-  const isFull = (): boolean => queuedBytes > QUEUED_BYTES_MAX || steps.length > QUEUED_STEPS_MAX
+  const recent = { bytes: 0, atMs: performance.now() }
+  const isFull = (): boolean => {
+    const lookaheadBytes = LOOKAHEAD.share * Math.max(0, recent.bytes - LOOKAHEAD.burstBytes)
+    return queuedBytes > Math.min(QUEUED_BYTES_MAX, lookaheadBytes) || steps.length > QUEUED_STEPS_MAX
+  }
+  const recordLeft = (bytes: number, nowMs: number): void => {
+    recent.bytes = (recent.bytes + bytes) * Math.exp((recent.atMs - nowMs) / LOOKAHEAD.decayMs)
+    recent.atMs = nowMs
+  }
   async function* runWhile(isDue: () => boolean): AsyncGenerator<Block, void> {
     while (isDue()) {
       const { step, bytes } = steps.shift() as (typeof steps)[number]
       queuedBytes -= bytes
       const blocks = step()
       if (blocks !== undefined) yield* blocks
+      recordLeft(bytes, performance.now())
     }
   }
   return {
