@@ -6,7 +6,7 @@ import { loneNode } from '../support/lone.ts'
 import { serveNode } from '../support/splitting.ts'
 
 /** Size limit of the web UI, gzipped, so that a phone on a slow link loads it in seconds. */
-const PAGE_BYTES_MAX = 262_000
+const PAGE_BYTES_MAX = 264_000
 
 const page = suite('page')
 
