@@ -56,7 +56,8 @@ export const DATA_STEPS: Steps = {
     await run('backup unschedule docs', { home })
   },
   async 'the trash of a busy bucket'({ client, expected, remove, run, request }) {
-    for (const key of ['back', 'gone']) await client.bucket('busy').put(`trashed/${key}`, key.repeat(50))
+    await client.bucket('busy').put('trashed/back', 'back'.repeat(50))
+    await client.bucket('busy').put('trashed/gone', 'gone'.repeat(50), { ack: 'all' }) // as an upload
     await run('rm busy/trashed/back')
     await remove('trash restore busy')
     await remove('rm busy/trashed/gone')

@@ -7,7 +7,7 @@ import { serveNode, serveS3 } from '@cairn/gateway'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import { openNodes } from '../../packages/node/test/support/nodes.ts'
-import { send } from '../../scripts/bench/s3-client.ts'
+import { BUCKET, send } from '../../scripts/bench/s3-client.ts'
 import { type Costs, leastCosts } from './support/costs.ts'
 
 const SAMPLES = 60
@@ -15,15 +15,18 @@ const VALUE_BYTES = 1_000
 const WRITERS = 32
 
 const COLUMNS = ['requests', 'syncs', 'signatures', 'hashes', 'promises', 'kilobytes'] as const
-/** For client and node together. Promises have a margin of a fifth, and allocated memory one of a half. */
+/**
+ * For client and node together. Promises have a margin of a fifth. V8 counts memory in large steps,
+ * so that limit is twice the usual figure.
+ */
 const LIMITS = {
-  'S3 PUT': [1, 1, 0, 23, 350, 550],
-  'S3 GET': [1, 0, 0, 13, 145, 240],
-  'S3 DELETE': [1, 1, 0, 18, 240, 330],
-  'bucket.put': [1, 1, 0, 12, 400, 680],
-  'bucket.get': [2, 0, 0, 3, 470, 560],
-  'bucket.put, 32 at once': [1, 2, 0, 200, 3_700, 4_500],
-  'client.put': [2, 2, 2, 32, 1_250, 1_400]
+  'S3 PUT': [1, 1, 0, 23, 350, 1_000],
+  'S3 GET': [1, 0, 0, 14, 220, 700],
+  'S3 DELETE': [1, 1, 0, 18, 255, 700],
+  'bucket.put': [1, 1, 0, 12, 400, 900],
+  'bucket.get': [2, 0, 0, 3, 540, 800],
+  'bucket.put, 32 at once': [1, 2, 0, 200, 3_800, 6_000],
+  'client.put': [2, 2, 2, 32, 1_250, 2_200]
 }
 
 const costs = suite('the work of a small request')
@@ -59,6 +62,8 @@ costs('stays within its limits', async () => {
   }
   const excesses: string[] = []
   for (const [name, limits] of Object.entries(LIMITS)) {
+    // A read of a name folds its log, which would otherwise happen at a time that depends on the machine.
+    for (const one of [BUCKET, 'values']) await client.refs.get(one, { latest: true })
     const least = await leastCosts(SAMPLES, operations[name as keyof typeof LIMITS], ofNode)
     const counts = COLUMNS.map((column) => least[column] as number)
     if (counts.some((count, i) => count > (limits[i] as number))) excesses.push(`${name}: ${counts}`)

@@ -31,15 +31,8 @@ source('every kind of byte container is accepted, from any realm', async () => {
   }
   const stream = new Blob([Uint8Array.of(1, 2, 3, 4)]).stream()
   assert.equal(await read(stream), [1, 2, 3, 4])
-  assert.equal(
-    await read({
-      size: 4,
-      slice: () => ({ arrayBuffer: async () => Uint8Array.of(1, 2, 3, 4).buffer }),
-      arrayBuffer: 0
-    }),
-    [1, 2, 3, 4],
-    'a Blob without a stream, as of jsdom'
-  )
+  const blob = { size: 4, slice: () => blob, arrayBuffer: async () => Uint8Array.of(1, 2, 3, 4).buffer }
+  assert.equal(await read(blob), [1, 2, 3, 4], 'a Blob without a stream, as of jsdom')
 })
 
 source('other values are rejected by type, and never read as an empty file', async () => {

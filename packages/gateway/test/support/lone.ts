@@ -162,6 +162,7 @@ export function loneNode({
     connection: () => ({ type: 'unknown', relays: [], message: 'alone' }),
     standing: () => undefined,
     countCopies: async (cids) => cids.map(() => 1),
+    completeCopies: () => Promise.reject(new Error('a lone node takes no batches')),
     treeCache: { isEnabled: () => false, addEncrypted: async () => {} },
     checkQuota: async () => ({ neededBytes: 0, overheadBytes: 0 }),
     nodeUsages: async () => [],
