@@ -21,7 +21,7 @@ export interface Results {
 
 const LARGE_PUT_COLUMNS = ['rate', 'CPU', 'floor', 'ratio', 'hashing', 'encryption', 'I/O', 'compression']
 
-const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
+export const row = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
 const number = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
 
 /** Medians, the best of each row in bold; with `ranges` also the lowest and highest value. */

@@ -1,4 +1,5 @@
 /** The table of features: a row for each operation and input, with columns by network size. */
+import { row as markdownRow } from '../report.ts'
 import { median } from '../statistics.ts'
 
 export type Column = 'plain' | 'encrypted' | 'peer'
@@ -11,7 +12,6 @@ export interface Sample {
   ms: number
 }
 
-const line = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`
 const rounded = (value: number, maximumSignificantDigits: number): string =>
   value.toLocaleString('en-US', { maximumSignificantDigits })
 
@@ -28,7 +28,7 @@ export function tableOf(samples: readonly Sample[]): string {
     ...sizes.flatMap((size) => cellsOf(all.filter(({ nodes }) => nodes === size)))
   ])
   const rule = ['---', '---', '---', ...titles.map(() => '---:')]
-  return [['interface', 'operation', 'input', ...titles], rule, ...rows].map(line).join('\n')
+  return [['interface', 'operation', 'input', ...titles], rule, ...rows].map(markdownRow).join('\n')
 }
 
 /** The medians of one row and network size, and the ratios of Cairn's to the peer's. */

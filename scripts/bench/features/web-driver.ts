@@ -35,7 +35,10 @@ export function webDriver(signInUrl: () => Promise<string>, { encrypt }: { encry
 function hideBodies(): void {
   const { fetch } = globalThis
   globalThis.fetch = (input, init) =>
-    fetch(input, init?.body instanceof Uint8Array ? { ...init, body: new Blob([init.body]) } : init)
+    fetch(
+      input,
+      init?.body instanceof Uint8Array ? { ...init, body: new Blob([init.body as BlobPart]) } : init
+    )
 }
 
 async function upload(page: Page, { input, time }: Trial): Promise<void> {
