@@ -76,8 +76,9 @@ export function openDirectJournals(stored: SharedJournal, { delayMs, onDue }: Jo
           isEmpty = true
           await stored.remove(file, { isDeferred: true }).finally(() => active.delete(file))
         }),
-      close: () =>
-        run(async () => {
+      close() {
+        stored.endDeferral() // a client waits for this, and so for a removal that is still under way
+        return run(async () => {
           if (isEmpty) return void active.delete(file)
           active.set(closedFile, 'closed')
           setTimeout(() => {
@@ -86,6 +87,7 @@ export function openDirectJournals(stored: SharedJournal, { delayMs, onDue }: Jo
           }, delayMs()).unref()
           if (isResumable) await stored.rename(file, closedFile)
         })
+      }
     }
   }
   const parse = (files: readonly string[]): StoredJournal[] =>

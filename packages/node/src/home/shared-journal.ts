@@ -40,6 +40,8 @@ export interface SharedJournal {
   rename(file: string, to: string): Promise<void>
   /** @param isDeferred nobody waits for it, so it need not cause a sync of its own at once */
   remove(file: string, options?: { isDeferred: boolean }): Promise<void>
+  /** Starts the deferred removals now. */
+  endDeferral(): void
   /** The first bytes. Undefined if there are fewer. */
   header(file: string, bytes: number): Promise<Buffer | undefined>
   /** Reads the whole journal at once: 40 MB per terabyte. */
@@ -126,6 +128,7 @@ export function openSharedJournal(home: string, warn: (text: string) => void): S
       await submit({ change: { type: 'remove', file }, ...options })
       appendedMs.delete(file)
     },
+    endDeferral: () => endDeferral?.(),
     async header(file, bytes) {
       const all = await loggedBytes(file)
       if (all !== undefined) return all.length < bytes ? undefined : all.subarray(0, bytes)
