@@ -23,6 +23,21 @@ export interface GroupCommit<T, R> {
   isIdle(): boolean
 }
 
+/** A `fit` that limits a batch's items and bytes. */
+export function fitWithin<T>(
+  { itemsMax, bytesMax }: { itemsMax: number; bytesMax: number },
+  bytesOf: (item: T) => number
+): (waiting: readonly T[]) => number {
+  return (waiting) => {
+    let bytes = 0
+    const end = waiting.findIndex((item, i) => {
+      bytes += bytesOf(item)
+      return i === itemsMax || bytes > bytesMax
+    })
+    return end < 0 ? waiting.length : end
+  }
+}
+
 export function createGroupCommit<T, R>(options: GroupCommitOptions<T, R>): GroupCommit<T, R> {
   const { fit, commit, linger, concurrent = false, onIdle } = options
   const items: T[] = []

@@ -4,7 +4,7 @@
  */
 import fs from 'node:fs'
 import { setImmediate as nextTick } from 'node:timers/promises'
-import { createGroupCommit } from '../bucket/group-commit.ts'
+import { createGroupCommit, fitWithin } from '../bucket/group-commit.ts'
 import type { Attributes } from '../dag/attributes.ts'
 import { ThreadPool } from '../hashing/pool.ts'
 import { JobThread } from '../hashing/thread.ts'
@@ -71,7 +71,7 @@ export function createSmallWriter(): SmallWriter {
         >)
   const queue = createGroupCommit<SmallWrite, Step | SystemError>({
     concurrent: true,
-    fit: batchLength,
+    fit: fitWithin({ itemsMax: BATCH_FILES_MAX, bytesMax: BATCH_BYTES_MAX }, ({ bytes }) => bytes.length),
     async linger() {
       await nextTick() // the files whose blocks arrived together share a batch
       while (running.size >= THREADS) await Promise.race(running)
@@ -92,15 +92,6 @@ export function createSmallWriter(): SmallWriter {
     },
     close: () => threads.close()
   }
-}
-
-function batchLength(waiting: readonly SmallWrite[]): number {
-  let batchBytes = 0
-  const end = waiting.findIndex(({ bytes }, i) => {
-    batchBytes += bytes.length
-    return i === BATCH_FILES_MAX || batchBytes > BATCH_BYTES_MAX
-  })
-  return end < 0 ? waiting.length : end
 }
 
 function batchOf(writes: readonly SmallWrite[]): SmallFiles {

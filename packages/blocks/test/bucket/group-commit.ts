@@ -1,6 +1,6 @@
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import { createGroupCommit } from '../../src/bucket/group-commit.ts'
+import { createGroupCommit, fitWithin } from '../../src/bucket/group-commit.ts'
 
 const group = suite('group commit')
 
@@ -35,6 +35,20 @@ group('items that arrive while a batch lingers join it', async () => {
   const { add, batches } = doubling(async () => {})
   await Promise.all([1, 2].map(add))
   assert.equal(batches, [[1, 2]])
+})
+
+group('a batch stays within both limits, and an oversized item goes alone', async () => {
+  const batches: (readonly number[])[] = []
+  const { add } = createGroupCommit<number, number>({
+    fit: fitWithin({ itemsMax: 3, bytesMax: 10 }, (bytes) => bytes),
+    linger: async () => {},
+    async commit(batch) {
+      batches.push(batch)
+      return batch
+    }
+  })
+  await Promise.all([1, 1, 1, 4, 6, 1, 11, 0].map(add))
+  assert.equal(batches, [[1, 1, 1], [4, 6], [1], [11], [0]])
 })
 
 group.run()

@@ -3,7 +3,7 @@
  * arrive while a request is in flight. A call never joins a request that has been sent, so a read sees every
  * write that was acknowledged before it.
  */
-import { BATCH_VALUES_BYTES_MAX, createGroupCommit, untilAborted } from '@cairn/blocks'
+import { BATCH_VALUES_BYTES_MAX, createGroupCommit, fitWithin, untilAborted } from '@cairn/blocks'
 
 export interface BatchOptions<T, R> {
   itemsMax: number
@@ -27,14 +27,7 @@ export function batched<T, R>({
 }: BatchOptions<T, R>): (item: T, signal: AbortSignal | undefined) => Promise<R> {
   const queue = createGroupCommit<Queued<T>, R | undefined>({
     linger: () => new Promise((resolve) => defer(() => resolve())),
-    fit(waiting) {
-      let bytes = 0
-      const end = waiting.findIndex(({ item }, i) => {
-        bytes += bytesOf(item)
-        return i === itemsMax || bytes > BATCH_VALUES_BYTES_MAX
-      })
-      return end < 0 ? waiting.length : end
-    },
+    fit: fitWithin({ itemsMax, bytesMax: BATCH_VALUES_BYTES_MAX }, ({ item }) => bytesOf(item)),
     async commit(batch) {
       const wanted = batch.filter(({ signal }) => signal?.aborted !== true)
       if (wanted.length === 0) return []

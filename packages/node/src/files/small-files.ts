@@ -4,7 +4,7 @@
  * and then reach their bucket's commit together. On one site, a small batch also waits briefly for more
  * (`commit-delay.ts`).
  */
-import { type Block, createGroupCommit, type GroupCommit } from '@cairn/blocks'
+import { type Block, createGroupCommit, fitWithin, type GroupCommit } from '@cairn/blocks'
 import { omitUndefined } from '@cairn/core'
 import type { PutFileOptions } from '../api/files.ts'
 import type { OpenUpload } from '../shell/direct-uploads.ts'
@@ -67,7 +67,7 @@ function createQueue(
   const mayStart = (): boolean => storing === 0 || (storing < PIPELINED_FILES_MAX && isDistant())
   const forSiblings = () => (isDistant() ? undefined : delay.wait())
   const queue: GroupCommit<Block, Release> = createGroupCommit({
-    fit: batchLength,
+    fit: fitWithin({ itemsMax: BLOCKS_MAX, bytesMax: BYTES_MAX }, (block) => block.bytes.length),
     concurrent: true,
     linger() {
       if (mayStart()) return forSiblings()
@@ -90,15 +90,6 @@ function createQueue(
     }
   })
   return queue
-}
-
-function batchLength(waiting: readonly Block[]): number {
-  let bytes = 0
-  const end = waiting.findIndex((block, i) => {
-    bytes += block.bytes.length
-    return i === BLOCKS_MAX || (i > 0 && bytes > BYTES_MAX)
-  })
-  return end < 0 ? waiting.length : end
 }
 
 /** Reference count: each owner calls the result once, and the last one releases the claim. */
