@@ -13,7 +13,7 @@ import { createBucketReads } from '../upload/bucket-reads.ts'
 import type { Found } from '../upload/bucket-tree.ts'
 import type { Bucket } from '../upload/bucket-types.ts'
 
-/** Concurrent writes of single keys. Each put is an upload, of which a node admits 64. */
+/** Concurrent writes of single keys. A put can be an upload, of which a node admits 64. */
 const SINGLE_WRITES_MAX = 16
 
 type Signal = AbortSignal | undefined

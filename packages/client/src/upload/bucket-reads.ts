@@ -36,6 +36,7 @@ type Query = Partial<PageOptions> & { key?: string }
 
 /** `bytes` is in base64, and not verified yet. */
 type Entry = Found & { bytes?: string }
+type BatchAnswer = { entries?: (Omit<Entry, 'cid'> & { cid: string })[] }
 /** The part of a lookup that each key does by itself, so that its failure concerns no other. */
 type Lookup = () => Entry | undefined | Promise<Entry | undefined>
 
@@ -100,25 +101,31 @@ export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
     const found = await open({ key }, signal)
     return found.root === undefined ? (found.entries[0] as Found | undefined) : await lookupIn(found, key)()
   }
+  /** Undefined if the node does not read this bucket. */
+  const lookUpAtNode = async (
+    keys: readonly string[],
+    withBytes: boolean,
+    signal: AbortSignal
+  ): Promise<Lookup[] | undefined> => {
+    const request = jsonPost(`${bucketPath}/batch/get`, { keys: [...new Set(keys)], withBytes }, signal)
+    let answer: BatchAnswer
+    try {
+      answer = (await nodes.anyJson({ ...request, repeatable: true })) as BatchAnswer
+    } catch (error) {
+      if (!CairnError.is(error) || !KEY_ERROR_CODES.includes(error.code)) throw error
+      return keys.map((key) => () => lookUpAlone(key, signal))
+    }
+    if (answer.entries === undefined) return undefined
+    const byKey = new Map(answer.entries.map((one) => [one.key, { ...one, cid: parseCid(one.cid) }]))
+    return keys.map((key) => () => byKey.get(key))
+  }
   const lookUpAll = async (
     keys: readonly string[],
     withBytes: boolean,
     signal: AbortSignal
   ): Promise<Lookup[]> => {
-    if (await mayShowToNode(signal)) {
-      const request = jsonPost(`${bucketPath}/batch/get`, { keys: [...new Set(keys)], withBytes }, signal)
-      let entries: (Omit<Entry, 'cid'> & { cid: string })[] | undefined
-      try {
-        ;({ entries } = (await nodes.anyJson({ ...request, repeatable: true })) as {
-          entries?: typeof entries
-        })
-      } catch (error) {
-        if (!CairnError.is(error) || !KEY_ERROR_CODES.includes(error.code)) throw error
-        return keys.map((key) => () => lookUpAlone(key, signal))
-      }
-      const byKey = entries && new Map(entries.map((one) => [one.key, { ...one, cid: parseCid(one.cid) }]))
-      if (byKey !== undefined) return keys.map((key) => () => byKey.get(key))
-    }
+    const atNode = (await mayShowToNode(signal)) ? await lookUpAtNode(keys, withBytes, signal) : undefined
+    if (atNode !== undefined) return atNode
     const tree = await openTree(deps, name, { signal })
     return keys.map((key) => (tree === undefined ? () => undefined : lookupIn(tree, key)))
   }
