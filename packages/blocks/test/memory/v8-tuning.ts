@@ -96,7 +96,7 @@ young('a young generation that cannot reach its target is left alone, instead of
   assert.ok(collections < 16, `${collections} collections`)
 })
 
-young('the old generation at most doubles, and grows less as the live heap grows', () => {
+young('the old generation grows less as the live heap grows', () => {
   assert.equal(
     [20, 40, 80, 1_000].map((mebibytes) => growthPercent(mebibytes * MIB)),
     [120, 60, 30, 25]
