@@ -6,6 +6,7 @@ export {
 } from './disk/error.ts'
 export { setMode } from './disk/mode.ts'
 export { diskPath } from './disk/path.ts'
+export type { WalkedEntry } from './disk/read-ahead.ts'
 export { sameContent } from './disk/resume.ts'
 export { unlockDirectory } from './disk/unlock.ts'
 export { type Ignores, type LeftOut, type WalkPathOptions, walkPath } from './disk/walk-path.ts'

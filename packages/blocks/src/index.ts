@@ -216,6 +216,7 @@ export {
   chunks,
   fileBlocks,
   fileOver,
+  isHashed,
   joinFiles,
   type Root,
   type SmallSource,

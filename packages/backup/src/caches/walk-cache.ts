@@ -5,9 +5,9 @@
  * It is a list of hashes, each of a fixed number of entries, so a comparison ends soon after a difference.
  */
 import { createHash } from 'node:crypto'
-import type { BigIntStats } from 'node:fs'
 import { resolve } from 'node:path'
 import { parseCid, type TreeEntry } from '@cairn/blocks'
+import type { WalkedEntry } from '@cairn/blocks/fs'
 import type { PutResult } from '@cairn/client'
 import { openCacheFile } from './cache-file.ts'
 import type { LimitTracker } from './incremental-limits.ts'
@@ -18,10 +18,8 @@ const VERSION = 1
 const ENTRIES_PER_HASH = 256
 
 export interface Fingerprint {
-  /** Call it for each file on disk, before `add`. */
-  addStats(stats: BigIntStats): void
-  /** Returns the hash that this entry completes, if any. */
-  add(entry: TreeEntry): string | undefined
+  /** Returns the hash that this entry completes, if any. A file on disk must have its stats. */
+  add(entry: WalkedEntry): string | undefined
   /** Returns all hashes. */
   end(): string[]
 }
@@ -36,10 +34,8 @@ export function createFingerprint({ ignoreInode = false }: Pick<StatCacheId, 'ig
     return hash
   }
   return {
-    addStats(stats) {
-      text += comparedStats(stats, ignoreInode)
-    },
     add(entry) {
+      if (entry.stats !== undefined) text += comparedStats(entry.stats, ignoreInode)
       const { mode, mtime } = entry.attributes ?? {}
       const attributes = `${mode} ${mtime?.seconds} ${mtime?.nanoseconds}`
       // No path contains a NUL.

@@ -16,6 +16,7 @@ import { type InheritedEntry, METADATA_FILE } from './posix-metadata.ts'
 import { type Sources, walkSources } from './sources.ts'
 
 type Path = readonly string[]
+type AffectedDirectory = ListedDirectory & { absent: string | undefined }
 
 const NOT_MOUNTED = 'its disk is not mounted; if it is gone for good, run the backup once with --allow-shrink'
 /** The most that is read of an earlier metadata file: just below the longest string of V8. */
@@ -82,7 +83,8 @@ export function lastVersions(
     replaced = 0
     const unread: Path[] = []
     const absentDisks = new Set<string>()
-    let listed: (ListedDirectory & { absent: string | undefined }) | undefined
+    /** The directories at, in or above the mount point of a disk, by their paths. */
+    const affected = new Map<string, AffectedDirectory>()
 
     /** @param mount the absent disk that had the path. It is reported unless it had no file to miss. */
     async function* inherit(
@@ -120,7 +122,7 @@ export function lastVersions(
     }
 
     /** Yields a directory, and whatever it lacks because a disk is absent. */
-    async function* withAbsentDisks(entry: TreeEntry, directory: NonNullable<typeof listed>) {
+    async function* withAbsentDisks(entry: TreeEntry, directory: AffectedDirectory) {
       const { path, names, ignores, absent } = directory
       // An empty mount point has neither the mode nor the owner of the disk's root.
       if (absent !== undefined && names.length === 0 && (yield* inherit(path, absent))) return
@@ -149,8 +151,9 @@ export function lastVersions(
       async enters(directory) {
         if ((await options.enters?.(directory)) === false) return false
         const absent = tracker.enter(directory)
-        const isAffected = absent !== undefined || tracker.recordedBelow(directory.path.join('/')).length > 0
-        listed = isAffected ? { ...directory, absent } : undefined
+        const path = directory.path.join('/')
+        if (absent !== undefined || tracker.recordedBelow(path).length > 0)
+          affected.set(path, { ...directory, absent })
         return true
       },
       onUnread(path, cause) {
@@ -161,8 +164,9 @@ export function lastVersions(
     for await (const entry of entries) {
       // The importer has not left their directory yet, because it has not seen this entry.
       if (unread.length > 0) yield* replaceUnread()
-      if (entry.type === 'directory' && listed !== undefined) yield* withAbsentDisks(entry, listed)
-      else yield entry
+      const directory = entry.type === 'directory' ? affected.get(entry.path.join('/')) : undefined
+      if (directory === undefined) yield entry
+      else yield* withAbsentDisks(entry, directory)
     }
     yield* replaceUnread()
   }

@@ -6,7 +6,7 @@
 import { type BigIntStats, lstatSync } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import type { TreeEntry } from '@cairn/blocks'
-import { diskPath } from '@cairn/blocks/fs'
+import { diskPath, type WalkedEntry } from '@cairn/blocks/fs'
 import { CairnError, counted } from '@cairn/core'
 import type { MetadataOptions } from '../api/options.ts'
 import { losesXattrs, readXattrs, type Xattrs } from './xattrs.ts'
@@ -58,15 +58,13 @@ export interface Metadata {
 }
 
 /** `earlierPath` is set if the entry comes from an earlier state, and is its path there. */
-export type InheritedEntry = TreeEntry & { readonly earlierPath?: string | undefined }
+export type InheritedEntry = WalkedEntry & { readonly earlierPath?: string | undefined }
 
 interface MetadataWalk {
   /** Reports, once, the entries whose extended attributes could not be read. */
   warn(text: string): void
   /** Returns the metadata file that describes the inherited entries. */
   earlier?: (() => Promise<string | undefined>) | undefined
-  /** The stats of an entry, if the walk has just read them. */
-  knownStats?(path: string): BigIntStats | undefined
 }
 
 /** Passes a walk of `root` through, and appends the metadata file if the root is a directory. */
@@ -74,7 +72,7 @@ export async function* withMetadata(
   walk: AsyncIterable<InheritedEntry>,
   root: string,
   { impliedMetadata, ...requested }: MetadataRecording,
-  { warn, earlier, knownStats }: MetadataWalk
+  { warn, earlier }: MetadataWalk
 ): AsyncGenerator<TreeEntry, void> {
   const flags = { ...impliedMetadata, ...requested }
   const isRequested = wantsMetadata(requested)
@@ -112,7 +110,7 @@ export async function* withMetadata(
       continue
     }
     // The trailing slash follows a root that is a symlink, as the walk does.
-    const stats = knownStats?.(path) ?? statsIfExists(`${root}/${path}`)
+    const stats = entry.stats ?? statsIfExists(`${root}/${path}`)
     if (flags.owners === true && stats !== undefined) addOwner(`${stats.uid}:${stats.gid}`, path)
     const bits = flags.owners === true && stats?.isFile() === true ? Number(stats.mode) & SPECIAL_BITS : 0
     if (bits !== 0) specialBits.set(path, bits)

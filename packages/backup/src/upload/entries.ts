@@ -1,5 +1,4 @@
 /** The entries of one walk of an upload, with their last versions, the metadata file and the description. */
-import type { BigIntStats } from 'node:fs'
 import type { TreeEntry } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { Fingerprint } from '../caches/walk-cache.ts'
@@ -26,33 +25,19 @@ interface Walk {
   how?: WalkPathOptions
   reuse?: Reuse
   pass?: Pass | undefined
-  /** Receives the stats of the files. The caller adds the entries. */
-  fingerprint?: Fingerprint | undefined
 }
 
 export function entriesOf(
   sources: Sources,
   options: BackupEntries,
-  { selection, warn, how, reuse, pass, fingerprint }: Walk
+  { selection, warn, how, reuse, pass }: Walk
 ): AsyncIterable<TreeEntry> {
   const { lastVersions, describe, impliedMetadata } = options
   const all: WalkPathOptions = { ...selection.how, reuse: true, atOnce: true, ...how }
-  let lastFile: { path: readonly string[]; stats: BigIntStats } | undefined
-  if (fingerprint !== undefined) {
-    all.known = (path, stats) => {
-      lastFile = { path, stats }
-      fingerprint.addStats(stats)
-      return how?.known?.(path, stats)
-    }
-  }
   const walk = lastVersions?.walk(all, reuse) ?? walkSources(sources, all)
   const counted = selection.counting(pass?.limit(walk) ?? walk)
   const entries = wantsMetadata({ ...impliedMetadata, ...options })
-    ? withMetadata(counted, sources.root, options, {
-        warn,
-        earlier: lastVersions?.metadata,
-        knownStats: (path) => (lastFile?.path.join('/') === path ? lastFile.stats : undefined)
-      })
+    ? withMetadata(counted, sources.root, options, { warn, earlier: lastVersions?.metadata })
     : counted
   if (describe === undefined) return entries
   return withDescription(entries, () => describe(selection, pass?.stoppedAt() !== undefined))

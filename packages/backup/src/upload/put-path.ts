@@ -35,6 +35,6 @@ export async function blocksOfPut(
   const { how } = selectFiles({ ...flags, strict: true }, { home })
   const options = omitUndefined({ hash, chunker: chunker === 'cdc' ? createCdc().chunker() : undefined })
   return input === undefined
-    ? treeBlocks(walkPath(path, { ...how, atOnce: true }), options)
+    ? treeBlocks(walkPath(path, { ...how, atOnce: true, readAhead: ['sha256'] }), options)
     : fileBlocks(input, options)
 }

@@ -1,7 +1,7 @@
 /** One put of an upload: its options, its walk, and the caches that spare it unchanged files. */
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
-import { textOfCid } from '@cairn/blocks'
+import { DEFAULT_DIGESTS, inOrder, textOfCid } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { Put, PutOptions, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
@@ -104,7 +104,9 @@ export async function startPut(
   const known = encrypt
     ? files && { has: (cid: PutResult['cid']) => files.has(textOfCid(cid.bytes)) }
     : retained
+  const { digests = DEFAULT_DIGESTS } = options
   const how: WalkPathOptions = {
+    readAhead: inOrder([...digests, 'sha256']), // that of a small file also gives the CID of its block
     ...omitUndefined({ shouldFlush: cache?.shouldFlush }),
     onRead(...read) {
       selection.how.onRead?.(...read)
@@ -122,8 +124,7 @@ export async function startPut(
     warn: reporter.warn,
     how,
     reuse,
-    pass,
-    fingerprint
+    pass
   })
   const update = omitUndefined({ onFile: cache?.onFile, kept: retained, cache: trees })
   const preview = () =>

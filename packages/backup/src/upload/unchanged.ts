@@ -42,7 +42,8 @@ export async function findUnchangedTree(
   const selection = selectFiles(options, { home, root: sources.root })
   const fingerprint = createFingerprint(id)
   const warnings: string[] = []
-  const entries = entriesOf(sources, options, { selection, fingerprint, warn: (text) => warnings.push(text) })
+  const how = { known: () => undefined } // with a cache, the walk adds the stats of each file
+  const entries = entriesOf(sources, options, { selection, how, warn: (text) => warnings.push(text) })
   if (!(await matches(entries, fingerprint, last.hashes, signal)) || selection.unread.length > 0)
     return undefined
   const kept = await (await context.client()).kept(id.name, { signal, unchanged: last.tree })

@@ -36,8 +36,7 @@ const SAMPLE_BYTES = 64 * 1024
 const SAMPLES = 3
 
 /** Shared, because its stack trace would cost more than the digests of a small file. */
-const CLOSED = new CairnError('INTERNAL', 'the digester was closed')
-
+let closedError: CairnError | undefined
 let costs: ReadonlyMap<DigestName, number> | undefined
 
 function measureCosts(): ReadonlyMap<DigestName, number> {
@@ -80,13 +79,7 @@ interface OpenPiece {
 }
 
 export function openDigester(names: readonly DigestName[]): Digester {
-  const digester = new ThreadDigester(names)
-  return {
-    update: (bytes) => digester.update(bytes),
-    updateNow: (bytes) => digester.updateNow(bytes),
-    end: () => digester.end(),
-    close: () => digester.close()
-  }
+  return new ThreadDigester(names)
 }
 
 class ThreadDigester implements Digester {
@@ -116,25 +109,11 @@ class ThreadDigester implements Digester {
       if (this.#failure !== undefined) throw this.#failure
       this.#current ??= { piece: await this.#free(), length: 0, ends: [] }
       const part = bytes.subarray(at, at + PIECE_BYTES - this.#current.length)
-      this.#append(this.#current, part)
+      copyInto(this.#memory(this.#current.piece * PIECE_BYTES + this.#current.length, part.length), part)
+      this.#current.length += part.length
+      if (this.#current.length === PIECE_BYTES) this.#submit()
       at += part.length
     }
-  }
-
-  updateNow(bytes: Uint8Array): boolean {
-    if ((this.#current?.length ?? 0) + bytes.length > PIECE_BYTES) this.#submit()
-    const piece = this.#current?.piece ?? this.#busy.indexOf(false)
-    if (this.#failure !== undefined || piece < 0) return false
-    this.#current ??= { piece, length: 0, ends: [] }
-    if (this.#current.length + bytes.length > PIECE_BYTES) return false
-    this.#append(this.#current, bytes)
-    return true
-  }
-
-  #append(current: OpenPiece, part: Uint8Array): void {
-    copyInto(this.#memory(current.piece * PIECE_BYTES + current.length, part.length), part)
-    current.length += part.length
-    if (current.length === PIECE_BYTES) this.#submit()
   }
 
   end(): Promise<Digests> {
@@ -148,7 +127,8 @@ class ThreadDigester implements Digester {
     const threads = this.#threads
     const isReusable =
       this.#failure === undefined && this.#workers.every(({ worker }) => worker.pending === 0)
-    this.#fail(CLOSED)
+    closedError ??= new CairnError('INTERNAL', 'the digester was closed')
+    this.#fail(closedError)
     this.#threads = undefined // a late update must not write to the next digester's ring
     if (threads !== undefined) await (isReusable ? releaseThreads(threads) : threads.pool.close())
   }

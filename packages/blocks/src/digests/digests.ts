@@ -20,8 +20,6 @@ export type Digests = { readonly [Name in DigestName]?: string }
 export interface Digester {
   /** Resolves once the buffer may be reused. Applies backpressure. */
   update(bytes: Uint8Array): Promise<void>
-  /** Consumes the bytes synchronously. Returns false, consuming nothing, if it would have to wait. */
-  updateNow(bytes: Uint8Array): boolean
   end(): Promise<Digests>
   /** Stops its threads. Promises that are still open are rejected. */
   close(): Promise<void>

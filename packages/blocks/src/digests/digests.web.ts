@@ -21,7 +21,6 @@ export function openDigester(names: readonly DigestName[]): Digester {
     async update(bytes) {
       for (const { hash } of await loaded()) hash.update(bytes)
     },
-    updateNow: () => false, // the hashes may have to be loaded
     async end() {
       const done = loaded()
       started = undefined // the next piece belongs to another file

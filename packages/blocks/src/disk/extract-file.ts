@@ -9,11 +9,12 @@ import { onDisk } from './error.ts'
 import { partName } from './file-names.ts'
 import { diskPath } from './path.ts'
 import type { FileWrite } from './postponed.ts'
+import { SMALL_BYTES } from './read-file.ts'
 import { renameWithRetry } from './rename.ts'
 import { localPart, openPart, PART_MODE, READ_AHEAD_PER_FILE, sameContent, statOf } from './resume.ts'
 import { isZeros, setAttributes, writeAll } from './write-file.ts'
 import { conflictError, type FileEntry, type Job, leaveOut, postpone, skipUnwritable } from './write-job.ts'
-import { isFree, SMALL_BYTES } from './write-small.ts'
+import { isFree } from './write-small.ts'
 
 /** Concurrent file writes: enough to hide network latency and to batch requests. */
 const CONCURRENT_FILES = 64

@@ -1,6 +1,6 @@
 /**
  * Deterministic directory walk for `treeBlocks`: depth first, in byte order of names, so equal trees give
- * equal blocks. Files are opened one at a time, on demand.
+ * equal blocks. Files are opened one at a time, on demand, unless they are read ahead (`read-ahead.ts`).
  */
 import { type BigIntStats, constants, type Dirent, lstatSync } from 'node:fs'
 import { lstat, stat } from 'node:fs/promises'
@@ -8,12 +8,14 @@ import { join } from 'node:path'
 import { CairnError } from '@cairn/core'
 import { type Attributes, DIRECTORY_MODE_BITS, PERMISSIONS } from '../dag/attributes.ts'
 import { compareBytes } from '../dag/hamt.ts'
+import type { DigestName } from '../digests/digests.ts'
 import { textOfName } from '../text/raw-names.ts'
 import type { TreeEntry } from '../tree/directory.ts'
 import type { Root } from '../tree/file.ts'
 import { type DirectoryCalls, directoryCalls } from './directory-calls.ts'
 import { diskError, onDisk } from './error.ts'
 import { diskPath } from './path.ts'
+import { ReadAhead, type WalkedEntry } from './read-ahead.ts'
 import { contentOf, contentSync, doubleBuffer, type Memory, type ReadFileOptions } from './read-file.ts'
 
 export interface LeftOut {
@@ -49,6 +51,11 @@ export interface WalkPathOptions {
    * Read directories and small files synchronously. Six times cheaper, for otherwise idle processes.
    */
   atOnce?: boolean
+  /**
+   * Read small files ahead, and compute these digests of them. The walk then calls `ignores`, `enters` and
+   * `known` up to a thousand entries early. A file's content must be read before the next entry is requested.
+   */
+  readAhead?: readonly DigestName[]
   /** Called for each skipped entry: hidden files, sockets, pipes and devices. */
   onLeftOut?: (leftOut: LeftOut) => void
   /**
@@ -63,7 +70,10 @@ export interface WalkPathOptions {
   known?: (path: readonly string[], stats: BigIntStats) => Root | undefined
   /** Whether to write a file's dirty pages to the disk before it is read. */
   shouldFlush?: (stats: BigIntStats, openedMs: number) => boolean
-  /** Called after each file was read, with its stats as of open. */
+  /**
+   * Called after each file was read. The stats are those that its attributes come from, or else as of open,
+   * so a file that has changed in between does not match them.
+   */
   onRead?: (path: readonly string[], stats: BigIntStats, openedMs: number, wasFlushed?: boolean) => void
 }
 
@@ -79,26 +89,28 @@ type Walk = WalkPathOptions & { memory: Memory; calls: DirectoryCalls }
 export async function* walkPath(
   path: string,
   options: WalkPathOptions = {}
-): AsyncGenerator<TreeEntry, void> {
+): AsyncGenerator<WalkedEntry, void> {
   const memory = options.reuse === true ? doubleBuffer() : Buffer.allocUnsafeSlow
   const walk = { ...options, memory, calls: directoryCalls(options.atOnce) }
   const root = textOfName(Buffer.from(path))
   const stats = await onDisk(path, () => stat(diskPath(root), { bigint: true }))
-  if (stats.isFile()) return yield withStats(fileAt(root, [], 0, walk), stats, options)
+  if (stats.isFile()) return yield withStats(fileAt(root, [], 0, walk).entry, stats, options)
   if (!stats.isDirectory()) {
     throw new CairnError('BAD_NAME', `${path} is neither a file nor a directory`, {
       hint: 'pipe its content instead: cat FILE | cairn put -'
     })
   }
+  await using queue = new ReadAhead(options.readAhead)
   // A stack, because each entry would pass through every level of nested generators.
   const open: Listed[] = []
-  let entered = await onDisk(path, () => list(root, [], walk))
-  for (let directory = entered; directory !== undefined; directory = entered ?? open.at(-1)) {
-    if (entered !== undefined) {
-      open.push(entered)
-      yield entered.entry
-      entered = undefined
-    }
+  const enter = (directory: Listed | undefined): void => {
+    if (directory === undefined) return
+    open.push(directory)
+    queue.add(directory.entry)
+  }
+  enter(await onDisk(path, () => list(root, [], walk)))
+  for (let directory = open.at(-1); directory !== undefined; directory = open.at(-1)) {
+    while (queue.isDue) yield queue.take()
     const child = directory.children.pop()
     if (child === undefined) {
       open.pop()
@@ -107,23 +119,24 @@ export async function* walkPath(
     const { name, dirent } = child
     const [below, fullPath] = [[...directory.entry.path, name], directory.prefix + name]
     if (directory.ignores?.(name, dirent.isDirectory()) === true) continue
-    let entry: TreeEntry | undefined
     try {
       if (name.startsWith('.') && walk.hidden !== true) walk.onLeftOut?.({ path: fullPath, why: 'hidden' })
-      else if (dirent.isDirectory()) entered = await list(fullPath, below, walk)
-      else if (dirent.isSymbolicLink()) entry = await linkAt(fullPath, below, walk)
+      else if (dirent.isDirectory()) enter(await list(fullPath, below, walk))
+      else if (dirent.isSymbolicLink()) queue.add(await linkAt(fullPath, below, walk))
       else if (dirent.isFile()) {
-        const file = fileAt(fullPath, below, constants.O_NOFOLLOW, walk)
-        if (!needsStats(walk)) entry = file
-        else if (walk.atOnce === true) entry = withStats(file, lstatSync(diskPath(fullPath), BIGINT), walk)
-        else entry = withStats(file, await lstat(diskPath(fullPath), BIGINT), walk)
+        const { entry, read } = fileAt(fullPath, below, constants.O_NOFOLLOW, walk)
+        if (!needsStats(walk)) queue.add(entry)
+        else if (walk.atOnce === true) queue.add(withStats(entry, lstatSync(read.fsPath, BIGINT), walk), read)
+        else queue.add(withStats(entry, await lstat(read.fsPath, BIGINT), walk), read)
       } else walk.onLeftOut?.({ path: fullPath, why: 'not a file, directory or symlink' })
     } catch (error) {
+      // The caller may put another entry in the place of this one, so all before it must come first.
+      while (!queue.isEmpty) yield queue.take()
       const cause = diskError(error, fullPath)
       if (!isLeftOut(fullPath, cause, walk)) throw cause
     }
-    if (entry !== undefined) yield entry
   }
+  while (!queue.isEmpty) yield queue.take()
   await checkStillMounted(root, stats, options)
 }
 
@@ -190,34 +203,35 @@ async function linkAt(
 }
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] }
-type FileEntry = Writable<Extract<TreeEntry, { type: 'file' }>>
+type FileEntry = Writable<Extract<WalkedEntry, { type: 'file' }>>
 
-function fileAt(fullPath: string, path: readonly string[], flags: number, options: Walk): FileEntry {
+function fileAt(fullPath: string, path: readonly string[], flags: number, options: Walk) {
   const { shouldFlush, onRead, onUnread, memory, atOnce } = options
   const fsPath = diskPath(fullPath)
-  const readOptions: ReadFileOptions = {
+  const read: ReadFileOptions = {
     fsPath,
     flags,
     memory,
     shouldFlush,
-    onRead(...read) {
+    onRead(stats, ...opened) {
       // A known file is read only to rewrite its page, and keeps its root whatever that read finds.
-      if (entry.known === undefined) onRead?.(path, ...read)
+      if (entry.known === undefined) onRead?.(path, entry.stats ?? stats, ...opened)
     }
   }
-  const content = atOnce === true ? contentSync(fullPath, readOptions) : contentOf(fullPath, readOptions)
+  const content = atOnce === true ? contentSync(fullPath, read) : contentOf(fullPath, read)
   const entry: FileEntry = { type: 'file', path, content }
   if (onUnread !== undefined && path.length > 0) entry.skip = (cause) => isLeftOut(fullPath, cause, options)
-  return entry
+  return { entry, read }
 }
 
-function needsStats({ known, preserve }: WalkPathOptions): boolean {
-  return known !== undefined || preserve === true
+function needsStats({ known, preserve, readAhead }: WalkPathOptions): boolean {
+  return known !== undefined || readAhead !== undefined || preserve === true
 }
 
-/** Adds the file's attributes, and its cached root if there is one. */
+/** Adds the file's stats and attributes, and its cached root if there is one. */
 function withStats(entry: FileEntry, stats: BigIntStats, { known, preserve }: WalkPathOptions): FileEntry {
   const root = stats.isFile() ? known?.(entry.path, stats) : undefined
+  entry.stats = stats
   entry.size = Number(stats.size)
   if (root !== undefined) entry.known = root
   if (preserve === true) entry.attributes = attributesOf(stats)

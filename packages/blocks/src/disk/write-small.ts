@@ -15,8 +15,6 @@ import { UNSUPPORTED_SYNC_CODES } from './sync-directory.ts'
 import { isZeros, timeText } from './write-file.ts'
 import { type SmallFiles, type Step, type SystemError, smallFilesWriter } from './write-small-main.ts'
 
-/** The same limit as for synchronous reads. */
-export const SMALL_BYTES = 512 * 1024
 /** Limits of one batch. Each of its files holds a descriptor. */
 const BATCH_FILES_MAX = 128
 const BATCH_BYTES_MAX = 4 * 1024 * 1024

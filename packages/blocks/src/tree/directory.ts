@@ -2,10 +2,10 @@
  * UnixFS import of directories and symlinks. A directory whose encoded block would exceed 256 KiB is sharded
  * as a HAMT (IPIP-0499). Memory is about 300 bytes per entry of the directories on the current path.
  */
-import { CairnError, pieceBytes } from '@cairn/core'
+import { CairnError, fromHex, pieceBytes } from '@cairn/core'
 import { CID } from 'multiformats/cid'
 import type { Attributes, DirectoryAttributes } from '../dag/attributes.ts'
-import type { Block, HashName } from '../dag/cid.ts'
+import { type Block, CODECS, cidOf, cidOfDigest, type HashName } from '../dag/cid.ts'
 import { type Link, linkLength, utf8 } from '../dag/dag-pb.ts'
 import { shardBlocks } from '../dag/hamt.ts'
 import { checkName, compareNames, NESTING_MAX } from '../dag/names.ts'
@@ -21,6 +21,7 @@ import {
   CHUNK_BYTES,
   type Chunker,
   fileBlocks,
+  isHashed,
   makeBlock,
   type Root,
   type WriteOptions
@@ -192,7 +193,8 @@ function smallFile(
     throw cause
   }
   if (bytes === undefined) return undefined
-  const { cid } = makeBlock(bytes, 'raw', hash)
+  const sha256 = hash === 'sha2-256' && isHashed(entry.content) ? entry.content.digests.sha256 : undefined
+  const cid = sha256 === undefined ? cidOf(bytes, { hash }) : cidOfDigest(fromHex(sha256), CODECS.raw)
   const leaf = { cid, bytes, start: 0 }
   const root = { cid, size: bytes.length, dagSize: bytes.length }
   if (entry.attributes === undefined) return { blocks: [leaf], root }

@@ -8,6 +8,7 @@ import { CID } from 'multiformats/cid'
 import { type Block, type CodecName, cidOf, type HashName } from '../dag/cid.ts'
 import type { Link } from '../dag/dag-pb.ts'
 import { encodeFile, encodeFileOfCiphertext } from '../dag/unixfs.ts'
+import type { Digests } from '../digests/digests.ts'
 import { copyInto } from '../memory/copy.ts'
 
 /** The length of a chunk in IPIP-0499, bytes. */
@@ -51,6 +52,13 @@ export interface SmallSource extends AsyncIterable<Uint8Array> {
   /** The whole content if it fits a chunk, or undefined if it must be iterated. Valid until the next read. */
   readSmall(): Uint8Array | undefined
 }
+
+/** Small content that has been read and hashed already. */
+export interface HashedSource extends SmallSource {
+  readonly digests: Digests
+}
+
+export const isHashed = (source: ByteSource): source is HashedSource => 'digests' in source
 
 /**
  * Yields the blocks of a file, children before parents and the root last. A piece of `source` must not change

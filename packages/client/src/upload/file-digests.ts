@@ -11,6 +11,7 @@ import {
   type Digests,
   type HashName,
   inOrder,
+  isHashed,
   type Root,
   type TreeEntry,
   type TreeOptions,
@@ -82,7 +83,7 @@ export async function* digestedBlocks(
     record?.add({ path: text, cid, size, digests: stored })
   }
   const blocks = treeBlocks(
-    withDigesting(tree, digester, (promised) => {
+    withDigesting(tree, { digester, names: computed }, (promised) => {
       pending = promised
     }),
     {
@@ -126,44 +127,34 @@ interface ImportedFile {
   isPacked: boolean
 }
 
-/** Those of a known file need no promise. */
+/** Those of a known or hashed file need no promise. */
 type PendingDigests = Digests | Promise<Digests>
 
 /** An already imported file, with its digests. */
 export type KnownFile = Root & { digests?: Digests }
 
-/** Passes the content of the tree's files through the digester. */
+/** Passes the content of the tree's files through the digester, unless they come with their digests. */
 async function* withDigesting(
   tree: AsyncIterable<TreeEntry> | Iterable<TreeEntry>,
-  digester: Digester,
+  { digester, names }: { digester: Digester; names: readonly DigestName[] },
   onEnd: (promised: PendingDigests) => void
 ): AsyncGenerator<TreeEntry> {
   for await (const entry of tree) {
-    if (entry.type === 'file' && entry.known !== undefined) {
-      onEnd((entry.known as KnownFile).digests ?? {})
+    if (entry.type !== 'file') {
       yield entry
-    } else {
-      yield entry.type === 'file' ? { ...entry, content: digesting(entry.content, digester, onEnd) } : entry
+      continue
     }
+    const { known, content } = entry
+    const digests = known === undefined ? digestsIn(content, names) : ((known as KnownFile).digests ?? {})
+    if (digests !== undefined) onEnd(digests)
+    yield digests === undefined ? { ...entry, content: digestedPieces(content, digester, onEnd) } : entry
   }
 }
 
-function digesting(
-  content: ByteSource,
-  digester: Digester,
-  onEnd: (promised: Promise<Digests>) => void
-): ByteSource {
-  const pieces = () => digestedPieces(content, digester, onEnd)
-  if (!('readSmall' in content)) return pieces()
-  return {
-    [Symbol.asyncIterator]: pieces,
-    readSmall() {
-      const bytes = content.readSmall()
-      if (bytes === undefined || !digester.updateNow(bytes)) return undefined
-      onEnd(digester.end())
-      return bytes
-    }
-  }
+/** Undefined unless the content has all of these. */
+function digestsIn(content: ByteSource, names: readonly DigestName[]): Digests | undefined {
+  if (!isHashed(content) || names.some((name) => content.digests[name] === undefined)) return undefined
+  return Object.fromEntries(names.map((name) => [name, content.digests[name]]))
 }
 
 async function* digestedPieces(

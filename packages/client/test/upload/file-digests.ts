@@ -27,9 +27,9 @@ digested('each file gets its own digests, however it is read and batched', async
         Object.fromEntries(NAMES.map((name) => [name, createHash(name).update(bytes).digest('hex')]))
       )
     }
-    for (const atOnce of [true, false]) {
+    for (const how of [{ atOnce: true, readAhead: NAMES }, { readAhead: ['sha256'] } as const, {}]) {
       const reported = new Map<string, object>()
-      const blocks = digestedBlocks(walkPath(folder, { atOnce, reuse: true }), {
+      const blocks = digestedBlocks(walkPath(folder, { ...how, reuse: true }), {
         names: NAMES,
         rootName: '-',
         onFile: (path, _, digests) => void reported.set(path.join('/'), digests)
