@@ -2,7 +2,7 @@
 import type { OutgoingHttpHeaders } from 'node:http'
 import type { Range } from '@cairn/node'
 import { afterReplacement, evaluateRead, matchesIfRange, type Version } from '../http/conditions.ts'
-import { sendRange } from '../http/download.ts'
+import { sendRange, sendSmall } from '../http/download.ts'
 import { rangeOf } from '../http/range.ts'
 import { HttpError } from './http-error.ts'
 import type { FileRequest } from './request.ts'
@@ -11,6 +11,8 @@ export interface Content extends Version {
   size: number
   headers: OutgoingHttpHeaders
   read(range: Range | undefined, readAhead: number): AsyncIterable<Uint8Array>
+  /** Reads a small content without a stream. Undefined if that is not possible. */
+  readSmall?(): Promise<Uint8Array> | undefined
   /** Protects the content from garbage collection until the returned function is called. */
   hold?(): (() => void) | undefined
 }
@@ -30,17 +32,11 @@ export async function sendContent(request: FileRequest, content: Content): Promi
   if (range !== undefined) headers['content-range'] = `bytes ${range.start}-${range.end}/${size}`
   headers['content-length'] = length
   const status = range === undefined ? 200 : 206
-  if (req.method !== 'HEAD' && length > 0)
-    return sendRange(res, {
-      status,
-      headers,
-      signal,
-      size,
-      range: range ?? { start: 0, end: size - 1 },
-      read: content.read
-    }).finally(content.hold?.())
-  res.writeHead(status, headers)
-  res.end()
+  if (req.method === 'HEAD' || length === 0) return void res.writeHead(status, headers).end()
+  const download = { status, headers, range: range ?? { start: 0, end: size - 1 } }
+  const small = content.readSmall?.()
+  if (small !== undefined) return sendSmall(res, await small, download)
+  await sendRange(res, { ...download, signal, size, read: content.read }).finally(content.hold?.())
 }
 
 /** @throws HttpError if a precondition fails */

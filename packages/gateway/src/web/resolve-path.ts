@@ -2,10 +2,12 @@
  * Path resolution through directories, buckets and IPLD documents. It records the blocks that prove the path.
  */
 import {
+  CODECS,
   checkReadableObject,
   findObject,
   type GetBlock,
   hasFolder,
+  isEncrypted,
   isInlined,
   type ObjectAttributes,
   readNode,
@@ -13,6 +15,7 @@ import {
   type StoredObject
 } from '@cairn/blocks'
 import type { CID } from 'multiformats/cid'
+import { SMALL_BYTES } from '../http/download.ts'
 import { cidIn, documentOf, followNames } from './documents.ts'
 import { HttpError } from './http-error.ts'
 
@@ -37,6 +40,8 @@ export interface File extends ResolvedPath {
   readonly size: number
   /** Object metadata, for a file in a bucket. */
   readonly attributes?: ObjectAttributes
+  /** The whole content, if the resolution has read it. */
+  readonly content?: Uint8Array
 }
 export type Found =
   | Folder
@@ -92,19 +97,23 @@ async function step(
 
 async function inBucket(bucket: CID, key: string, getBlock: GetBlock): Promise<PathTarget> {
   const object = await findObject(bucket, key, getBlock)
-  if (object !== undefined) return fileOf(checkReadableObject(object))
+  if (object !== undefined) return fileOf(object)
   const prefix = `${key}/`
   if (await hasFolder(bucket, prefix, getBlock)) return { type: 'directory', cid: bucket, prefix }
   throw new HttpError(404, `there is no ${key}`)
 }
 
-function fileOf({ key: _, cid, size, ...attributes }: StoredObject): Omit<File, 'roots' | 'proof'> {
+/** @throws CairnError if the object is lost, or only S3 can decrypt it */
+export function fileOf(object: StoredObject): Omit<File, 'roots' | 'proof'> {
+  const { key: _, cid, size, ...attributes } = checkReadableObject(object)
   return { type: 'file', cid, size, attributes }
 }
 
 async function classifyBlock(cid: CID, getBlock: GetBlock) {
   const bytes = await getBlock(cid)
   if (isInlined(cid) || documentOf(cid) !== undefined) return { type: 'document', cid, bytes } as const
+  if (cid.code === CODECS.raw && bytes.length < SMALL_BYTES && !isEncrypted(cid))
+    return { type: 'file', cid, size: bytes.length, content: bytes } as const
   const node = readNode(cid, bytes)
   if (node.type === 'file') return { type: 'file', cid, size: node.size } as const
   if (node.type === 'symlink') return { type: 'symlink', cid, target: node.target } as const

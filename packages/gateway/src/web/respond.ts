@@ -4,7 +4,7 @@ import type { OutgoingHttpHeaders } from 'node:http'
 import { resolvePath } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { SELF_LIMITED, sendBytes } from '../http/download.ts'
+import { SELF_LIMITED, SMALL_BYTES, sendBytes } from '../http/download.ts'
 import { playerHeaders } from '../http/sandbox.ts'
 import { headerBytes, STORED_HEADERS } from '../http/stored-headers.ts'
 import { createLimiter } from './admission.ts'
@@ -223,9 +223,15 @@ async function sendFile(request: FileRequest, file: File, version: CID): Promise
   const { site, signal, address } = request
   const { cid, size, attributes } = file
   const isNamed = 'name' in address.root
-  const type = await typeOfFile(request, file)
+  let small = file.content && Promise.resolve(file.content)
+  const readSmall = () => {
+    small ??= size < SMALL_BYTES ? site.files.getLeaf?.(cid, signal) : undefined
+    return small
+  }
+  const type = await typeOfFile(request, file, readSmall)
   return sendContent(request, {
     size,
+    readSmall,
     etag: (isNamed ? attributes?.etag : undefined) ?? version.toString(),
     ...(attributes === undefined
       ? {}
@@ -253,11 +259,17 @@ function storedHeaders(headers: FileRequest['linkHeaders'], isNamed: boolean): O
   )
 }
 
-async function typeOfFile(request: FileRequest, { cid, size, attributes }: File): Promise<string> {
+async function typeOfFile(
+  request: FileRequest,
+  { cid, size, attributes }: File,
+  readSmall: Content['readSmall']
+): Promise<string> {
   const stored = attributes?.type ?? request.linkHeaders?.['content-type']
   const isDeclared = stored !== undefined && !/^(application|binary)\/octet-stream$/.test(stored)
   const type = isDeclared ? headerBytes(stored) : typeByName(fileName(request))
   if (!needsContent(type) || size === 0) return type ?? 'text/plain; charset=utf-8'
+  const small = await readSmall?.()
+  if (small !== undefined) return typeOfContent(type, small.subarray(0, SNIFFED_BYTES), size <= SNIFFED_BYTES)
   const range = { start: 0, end: Math.min(size, SNIFFED_BYTES) - 1 }
   const parts: Uint8Array[] = []
   try {

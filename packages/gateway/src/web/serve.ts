@@ -18,10 +18,11 @@ import { type Address, parseAddress } from './address.ts'
 import { createLimiter, type Limiter } from './admission.ts'
 import { negotiateFormat } from './formats.ts'
 import { HttpError } from './http-error.ts'
+import { findLoggedObject } from './logged-object.ts'
 import { rootOf } from './names.ts'
 import { servePublic } from './public-server.ts'
 import { changeFile, type WriteRequest } from './put.ts'
-import type { FileRequest, Site } from './request.ts'
+import type { Site } from './request.ts'
 import { find } from './resolve-path.ts'
 import { respond } from './respond.ts'
 import { createShareLinks, type ShareLinks } from './share-links.ts'
@@ -168,15 +169,19 @@ async function read(
       throw new HttpError(412, `${cid} is not on the disk of this node`)
     return site.get(cid, { signal })
   }
-  const { cid: root, replacedMs } =
-    'cid' in address.root ? { cid: address.root.cid, replacedMs: 0 } : await rootOf(site, address.root)
-  const request: FileRequest = { site, address, wanted, req, res, getBlock, signal, replacedMs }
-  const found = await find(root, address.path, getBlock).catch((error: unknown) => {
+  const resolveRoot = async () => {
+    const { cid: root, replacedMs } =
+      'cid' in address.root ? { cid: address.root.cid, replacedMs: 0 } : await rootOf(site, address.root)
+    return { found: await find(root, address.path, getBlock), replacedMs }
+  }
+  const resolve = async () =>
+    (isLocal ? undefined : await findLoggedObject(site, address, wanted)) ?? (await resolveRoot())
+  const { found, replacedMs } = await resolve().catch((error: unknown) => {
     // Gateways answer 404 for content that no node provides.
     if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)
     throw error
   })
   res.setHeader('x-ipfs-path', address.rawPath)
   res.setHeader('x-ipfs-roots', found.roots.join(','))
-  await respond(request, found)
+  await respond({ site, address, wanted, req, res, getBlock, signal, replacedMs }, found)
 }

@@ -95,6 +95,7 @@ export interface OpenBucket {
 export interface KnownBucket {
   readonly replicas?: number
   readonly hasLifecycle: boolean
+  readonly hasLog?: boolean
   readonly mayHaveQuota: boolean
   /** The largest file that travels with its commit. `INLINE_FILE_BYTES_MAX` by default. */
   readonly inlinedBytesMax?: number

@@ -46,6 +46,7 @@ export function createKnownBuckets(
         return {
           replicas: ref.replicas,
           hasLifecycle: bucket?.hasLifecycle === true,
+          hasLog: Boolean(bucket?.log),
           mayHaveQuota: bucket?.rules !== undefined,
           inlinedBytesMax: inlineLimit(shell),
           uploadTarget: () => trustedTarget(ref)
