@@ -26,6 +26,9 @@ export interface Content {
 /** Chunk size into which buffers are sliced, without copying. */
 const PIECE_BYTES = 1024 * 1024
 
+/** The small Blobs of a directory that are read at once. A browser needs a millisecond for each. */
+const READ_AHEAD = { files: 32, bytes: 256 * 1024 }
+
 const encoder = new TextEncoder()
 
 /** @throws TypeError for an unsupported source; an iterable's chunks are checked when they are read */
@@ -71,15 +74,32 @@ function isBlob(value: unknown): value is Blob {
 function contentOf(blob: Blob): Content {
   const { name, type } = blob as Partial<File>
   const details = { ...(typeof name === 'string' && { name }), ...(type && { type }) }
-  return { pieces: piecesOfBlob(blob), total: blob.size, ...details }
+  return { pieces: new BlobPieces(blob), total: blob.size, ...details }
 }
 
 /** Reads by slices, because jsdom's Blob has no `stream`. */
-async function* piecesOfBlob(blob: Blob): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < blob.size; at += PIECE_BYTES) {
+class BlobPieces implements AsyncIterable<Uint8Array> {
+  readonly #blob: Blob
+  #whole: Promise<ArrayBuffer> | undefined
+
+  constructor(blob: Blob) {
+    this.#blob = blob
+  }
+
+  /** Starts the read of a small Blob. */
+  readAhead(): void {
+    if (this.#blob.size > READ_AHEAD.bytes) return
+    this.#whole = this.#blob.arrayBuffer()
+    this.#whole.catch(() => {}) // its reader gets the error
+  }
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<Uint8Array> {
+    const [blob, whole] = [this.#blob, this.#whole]
+    this.#whole = undefined
     // A slice of a file costs Chromium a call to another process.
-    const piece = blob.size <= PIECE_BYTES ? blob : blob.slice(at, at + PIECE_BYTES)
-    yield new Uint8Array(await piece.arrayBuffer())
+    if (blob.size <= PIECE_BYTES) return yield new Uint8Array(await (whole ?? blob.arrayBuffer()))
+    for (let at = 0; at < blob.size; at += PIECE_BYTES)
+      yield new Uint8Array(await blob.slice(at, at + PIECE_BYTES).arrayBuffer())
   }
 }
 
@@ -106,7 +126,7 @@ export type DirEntry = PathContent | TreeEntry
 export async function* treeOf(
   entries: AsyncIterable<DirEntry> | Iterable<DirEntry>
 ): AsyncGenerator<TreeEntry> {
-  const ordered = Array.isArray(entries) ? (entries as DirEntry[]).map(toEntry).sort(byPath) : entries
+  const ordered = Array.isArray(entries) ? readingAhead(entries.map(toEntry).sort(byPath)) : entries
   let first = true
   for await (const entry of ordered) {
     const tree = toEntry(entry)
@@ -114,6 +134,17 @@ export async function* treeOf(
     if (first && tree.path.length > 0) yield { type: 'directory', path: [] }
     first = false
     yield tree
+  }
+}
+
+function* readingAhead(entries: readonly TreeEntry[]): Generator<TreeEntry> {
+  let started = 0
+  for (const [i, entry] of entries.entries()) {
+    for (; started < i + READ_AHEAD.files; started++) {
+      const next = entries[started]
+      if (next?.type === 'file' && next.content instanceof BlobPieces) next.content.readAhead()
+    }
+    yield entry
   }
 }
 
