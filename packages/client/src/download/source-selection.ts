@@ -2,7 +2,8 @@
  * Source selection for block requests: the holder expected to answer first if direct reads are possible,
  * otherwise a configured node.
  */
-import { allFailed, type NodeAt } from '../nodes/nodes.ts'
+import { allFailed } from '../nodes/failover.ts'
+import type { NodeAt } from '../nodes/nodes.ts'
 import type { Source } from './direct.ts'
 import { fail, NO_HOLDERS, type PendingBlock, type Queue } from './pending-blocks.ts'
 

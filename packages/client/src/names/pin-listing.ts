@@ -3,8 +3,9 @@
  * if it fails. In an open network each node lists only its user's pins, so all nodes of the client are asked.
  */
 import { CairnError, type PinQuery, QUERY_TITLES_MAX } from '@cairn/core'
+import { byRank } from '../nodes/failover.ts'
 import { toPins } from '../nodes/json.ts'
-import { byRank, type Nodes } from '../nodes/nodes.ts'
+import type { Nodes } from '../nodes/nodes.ts'
 import { pagesOf } from '../nodes/pages.ts'
 import type { Pin } from '../nodes/types.ts'
 import type { RefOptions } from './ref-types.ts'

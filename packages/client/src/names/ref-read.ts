@@ -23,8 +23,9 @@ import {
   toRefName
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import { askAny } from '../nodes/failover.ts'
 import { toNodeInfo } from '../nodes/json.ts'
-import { askAny, type NodeAt, type Nodes } from '../nodes/nodes.ts'
+import type { NodeAt, Nodes } from '../nodes/nodes.ts'
 import { pagesOf } from '../nodes/pages.ts'
 import type { Signalled } from '../nodes/types.ts'
 import { type NetworkName, type RefKey, type RefRank, verifies } from './keys.ts'

@@ -1,7 +1,8 @@
 /** Ref updates that a node signs: the first node with its own key, or any node with the network's. */
 import { CairnError, compareRefs, type PeerId } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
-import { askAny, type Call, jsonPost } from '../nodes/nodes.ts'
+import { askAny } from '../nodes/failover.ts'
+import { type Call, jsonPost } from '../nodes/nodes.ts'
 import { type Json, type RefContext, read, recordSeen, seenOf, toReceipts, toRef } from './ref-read.ts'
 import type { Ref, RefSetOptions, RefWithReceipts } from './ref-types.ts'
 

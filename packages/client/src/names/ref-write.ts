@@ -31,8 +31,9 @@ import {
   withRootTimes
 } from '@cairn/core'
 import { CID } from 'multiformats/cid'
+import { allFailed, shouldFailOver } from '../nodes/failover.ts'
 import { toNodeInfo, toPeers } from '../nodes/json.ts'
-import { allFailed, jsonPost, type NodeAt, shouldFailOver } from '../nodes/nodes.ts'
+import { jsonPost, type NodeAt } from '../nodes/nodes.ts'
 import { votersAmong } from '../nodes/placement.ts'
 import { wait } from '../nodes/wait.ts'
 import type { NetworkName, RefKey } from './keys.ts'

@@ -2,8 +2,9 @@
 import type { ImportFinding, ImportProgress, ImportRequest } from '@cairn/blocks'
 import { CairnError, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import { askAny, byRank } from './failover.ts'
 import { toEvent, toFsckReport, toProof } from './json.ts'
-import { askAny, byRank, type Call, jsonPost, type NodeAt, type Nodes } from './nodes.ts'
+import { type Call, jsonPost, type NodeAt, type Nodes } from './nodes.ts'
 import { errorIn, readLines, resultIn } from './responses.ts'
 import type {
   FsckProgress,

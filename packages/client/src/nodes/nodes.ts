@@ -5,6 +5,7 @@
 import type { COMPRESSED_CAR_TYPE } from '@cairn/blocks'
 import { CairnError, type ErrorCode } from '@cairn/core'
 import { compressionFor } from '#compression'
+import { askAny } from './failover.ts'
 import type { Liveness } from './liveness.ts'
 import type { Verify } from './members.ts'
 import type { NodeAt } from './node-at.ts'
@@ -101,29 +102,7 @@ export interface Nodes {
   anyJson(call: Call): Promise<unknown>
 }
 
-/** Errors caused by the node or the network, so that another node may succeed. */
-const FAILOVER_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
-  'UNREACHABLE',
-  'BUSY',
-  'TIMEOUT',
-  'BAD_MESSAGE',
-  'INTERNAL',
-  'UNAUTHORIZED',
-  'FORBIDDEN',
-  'WRONG_VERSION',
-  'FULL',
-  'READ_ONLY',
-  'TOO_MANY_FILES',
-  'DISK_FAILED',
-  'STORE_DAMAGED',
-  'LOCKED',
-  'TOO_FEW_REPLICAS',
-  'NO_PROVIDER',
-  'BLOCK_CORRUPT',
-  'BAD_CAR'
-])
-
-/** The errors among those after which a write may have taken effect, or may yet. */
+/** The errors after which a write may have taken effect, or may yet. */
 const UNKNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'UNREACHABLE',
   'TIMEOUT',
@@ -135,10 +114,6 @@ const UNKNOWN_OUTCOME_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
 const RECENT_ANSWER_MS = 25
 /** How far a node's clock may be behind the client's, if a write is to be recognized, ms. */
 const CLOCK_MARGIN_MS = 1_000
-
-export function shouldFailOver(error: CairnError): boolean {
-  return FAILOVER_CODES.has(error.code)
-}
 
 /**
  * Keeps each response's composite signal alive. If it were collected, a stalled response could not be
@@ -349,72 +324,6 @@ function outcomeUnknown(cause: CairnError): CairnError {
 /** The signal, which also aborts when the client's embedded node stops. */
 export function untilClosed({ closed }: Nodes, signal: AbortSignal | undefined): AbortSignal | undefined {
   return closed && signal ? AbortSignal.any([closed, signal]) : (closed ?? signal)
-}
-
-/** Yields each node once, by its rank at that moment. */
-export function* byRank(nodes: Pick<Nodes, 'ranked'>): Generator<NodeAt, void> {
-  for (const tried = new Set<NodeAt>(); ;) {
-    const node = nodes.ranked().find((one) => !tried.has(one))
-    if (node === undefined) return
-    tried.add(node)
-    yield node
-  }
-}
-
-/** Tries the nodes in order until one answers. @throws the only error, or one that lists all */
-export async function askAny<T>(nodes: Nodes, ask: (node: NodeAt) => Promise<T>): Promise<T> {
-  const failures: { node: NodeAt; error: CairnError }[] = []
-  for (const node of byRank(nodes)) {
-    try {
-      return await ask(node)
-    } catch (error) {
-      if (!CairnError.is(error) || !shouldFailOver(error)) throw error
-      nodes.avoid(node)
-      failures.push({ node, error })
-    }
-  }
-  throw allFailed(failures)
-}
-
-/** Error codes by descending informativeness, for combining failures. */
-const MOST_INFORMATIVE: readonly ErrorCode[] = [
-  'BLOCK_CORRUPT',
-  'BAD_CAR',
-  'TOO_FEW_REPLICAS',
-  'NO_PROVIDER',
-  'FULL',
-  'UNAUTHORIZED',
-  'TIMEOUT',
-  'BUSY'
-]
-
-/** Distinct failures listed in one error. */
-const SHOWN_MAX = 3
-
-/** Combines the errors of several nodes into one that names each node and its failure. */
-export function allFailed(
-  failures: readonly { node: NodeAt; error: CairnError }[],
-  what = 'no node could answer'
-): CairnError {
-  const [first] = failures
-  if (first === undefined) throw new RangeError('no failure')
-  if (failures.length === 1) return first.error
-  const errors = failures.map(({ error }) => error)
-  const code =
-    MOST_INFORMATIVE.find((code) => errors.some((error) => error.code === code)) ?? first.error.code
-  // Group identical failures.
-  const byMessage = Map.groupBy(failures, ({ node, error }) => error.message.replaceAll(node.url, 'it'))
-  const summaries = [...byMessage].slice(0, SHOWN_MAX).map(([message, group]) => {
-    const [{ node, error }] = group as [(typeof failures)[number]]
-    if (group.length > 1) return `${group.length} nodes, such as ${node.url}: ${message}`
-    return error.message.includes(node.url) ? error.message : `${node.url}: ${error.message}`
-  })
-  if (byMessage.size > SHOWN_MAX) summaries.push(`and ${byMessage.size - SHOWN_MAX} more`)
-  const hint = errors.find((error) => error.code === code)?.shellHint
-  return new CairnError(code, `${what}: ${summaries.join('; ')}`, {
-    cause: new AggregateError(errors),
-    ...(hint === undefined ? {} : { hint })
-  })
 }
 
 function headersOf({ token }: NodeAt, { type, accept }: Call): Record<string, string> {

@@ -48,7 +48,8 @@ import type { FetchBlock } from '../download/fetch-blocks.ts'
 import type { DecryptingReader } from '../encryption/decrypting-reader.ts'
 import { type Encryption, secretFor } from '../encryption/encryption.ts'
 import { batched } from '../nodes/batching.ts'
-import { askAny, jsonPost, type Nodes } from '../nodes/nodes.ts'
+import { askAny } from '../nodes/failover.ts'
+import { jsonPost, type Nodes } from '../nodes/nodes.ts'
 import type { UploadBlocks } from '../nodes/upload-blocks.ts'
 
 /** Changes that are sent to a node concurrently, so that they share commits. */

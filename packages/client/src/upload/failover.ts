@@ -3,7 +3,8 @@
  * time.
  */
 import { CairnError } from '@cairn/core'
-import { allFailed, type NodeAt, shouldFailOver } from '../nodes/nodes.ts'
+import { allFailed, shouldFailOver } from '../nodes/failover.ts'
+import type { NodeAt } from '../nodes/nodes.ts'
 import { retryDelayOf } from '../nodes/responses.ts'
 import { wait } from '../nodes/wait.ts'
 import type { Upload } from './state.ts'
