@@ -21,71 +21,75 @@ ${FIRST_STEPS}`
 
 type Add = (root: Command, program: Program) => void
 
-/** Commands by name, in help order. Each is loaded on demand. */
+/** Commands by task, in the order of the help. Each is loaded on demand. */
 const GROUPS: readonly [heading: string, Readonly<Record<string, () => Promise<Add>>>][] = Object.entries({
-  'Data:': {
+  'Store and read data:': {
     put: async () => (await import('./commands/put.ts')).addPut,
-    backup: async () => (await import('./commands/backup.ts')).addBackup,
-    restore: async () => (await import('./commands/restore.ts')).addRestore,
     get: async () => (await import('./commands/get.ts')).addGet,
     cat: async () => (await import('./commands/cat.ts')).addCat,
     ls: async () => (await import('./commands/ls.ts')).addLs,
     rm: async () => (await import('./commands/rm.ts')).addRm,
     trash: async () => (await import('./commands/trash.ts')).addTrash,
-    pin: async () => (await import('./commands/pin.ts')).addPin,
-    cid: async () => (await import('./commands/cid.ts')).addCid,
-    car: async () => (await import('./commands/car.ts')).addCar,
-    import: async () => (await import('./commands/import.ts')).addImport,
     share: async () => (await import('./commands/share.ts')).addShare
   },
-  'Names:': {
-    ref: async () => (await import('./commands/ref.ts')).addRef,
-    mirror: async () => (await import('./commands/mirror.ts')).addMirror,
-    key: async () => (await import('./commands/key.ts')).addKey,
-    s3: async () => (await import('./commands/s3.ts')).addS3
+  'Back up and restore:': {
+    backup: async () => (await import('./commands/backup.ts')).addBackup,
+    restore: async () => (await import('./commands/restore.ts')).addRestore,
+    key: async () => (await import('./commands/key.ts')).addKey
   },
-  'Checks:': {
-    stat: async () => (await import('./commands/stat.ts')).addStat,
-    find: async () => (await import('./commands/find.ts')).addFind,
-    sums: async () => (await import('./commands/sums.ts')).addSums,
-    verify: async () => (await import('./commands/verify.ts')).addVerify,
-    receipts: async () => (await import('./commands/receipts.ts')).addReceipts,
-    scrub: async () => (await import('./commands/scrub.ts')).addScrub,
-    fsck: async () => (await import('./commands/fsck.ts')).addFsck
-  },
-  'Network:': {
+  'Run a network:': {
     start: async () => (await import('./commands/start.ts')).addStart,
-    open: async () => (await import('./commands/open.ts')).addOpen,
-    join: async () => (await import('./commands/join.ts')).addJoin,
-    invite: async () => (await import('./commands/invite.ts')).addInvite,
-    network: async () => (await import('./commands/network.ts')).addNetwork,
-    peers: async () => (await import('./commands/peers.ts')).addPeers,
-    doctor: async () => (await import('./commands/doctor.ts')).addDoctor,
-    status: async () => (await import('./commands/status.ts')).addStatus,
-    whatif: async () => (await import('./commands/whatif.ts')).addWhatif,
-    leave: async () => (await import('./commands/leave.ts')).addLeave,
-    forget: async () => (await import('./commands/forget.ts')).addForget,
-    expel: async () => (await import('./commands/expel.ts')).addExpel,
-    recover: async () => (await import('./commands/recover.ts')).addRecover,
     stop: async () => (await import('./commands/stop.ts')).addStop,
-    cluster: async () => (await import('./commands/cluster.ts')).addCluster,
-    testnet: async () => (await import('./commands/testnet.ts')).addTestnet
-  },
-  'This machine:': {
+    open: async () => (await import('./commands/open.ts')).addOpen,
+    invite: async () => (await import('./commands/invite.ts')).addInvite,
+    join: async () => (await import('./commands/join.ts')).addJoin,
+    peers: async () => (await import('./commands/peers.ts')).addPeers,
+    network: async () => (await import('./commands/network.ts')).addNetwork,
+    leave: async () => (await import('./commands/leave.ts')).addLeave,
     disk: async () => (await import('./commands/disk.ts')).addDisk,
-    lent: async () => (await import('./commands/lent.ts')).addLent,
-    refuse: async () => (await import('./commands/refuse.ts')).addRefuse,
     config: async () => (await import('./commands/config.ts')).addConfig,
     service: async () => (await import('./commands/autostart.ts')).addAutostart
   },
-  'Programs:': {
+  'Try one on this machine:': {
+    cluster: async () => (await import('./commands/cluster.ts')).addCluster,
+    testnet: async () => (await import('./commands/testnet.ts')).addTestnet
+  },
+  'Check health and data:': {
+    status: async () => (await import('./commands/status.ts')).addStatus,
+    doctor: async () => (await import('./commands/doctor.ts')).addDoctor,
+    usage: async () => (await import('./commands/usage.ts')).addUsage,
+    whatif: async () => (await import('./commands/whatif.ts')).addWhatif,
+    sums: async () => (await import('./commands/sums.ts')).addSums,
+    verify: async () => (await import('./commands/verify.ts')).addVerify
+  },
+  'Manage names and read replicas:': {
+    ref: async () => (await import('./commands/ref.ts')).addRef,
+    mirror: async () => (await import('./commands/mirror.ts')).addMirror
+  },
+  'Connect programs:': {
+    s3: async () => (await import('./commands/s3.ts')).addS3,
+    import: async () => (await import('./commands/import.ts')).addImport,
     token: async () => (await import('./commands/token.ts')).addToken,
     origin: async () => (await import('./commands/origin.ts')).addOrigin
   },
-  'Other:': {
-    usage: async () => (await import('./commands/usage.ts')).addUsage,
+  'Recover from failures:': {
+    forget: async () => (await import('./commands/forget.ts')).addForget,
+    expel: async () => (await import('./commands/expel.ts')).addExpel,
+    recover: async () => (await import('./commands/recover.ts')).addRecover,
+    fsck: async () => (await import('./commands/fsck.ts')).addFsck
+  },
+  'Rare and expert commands:': {
+    pin: async () => (await import('./commands/pin.ts')).addPin,
+    cid: async () => (await import('./commands/cid.ts')).addCid,
+    car: async () => (await import('./commands/car.ts')).addCar,
+    stat: async () => (await import('./commands/stat.ts')).addStat,
+    find: async () => (await import('./commands/find.ts')).addFind,
+    receipts: async () => (await import('./commands/receipts.ts')).addReceipts,
+    scrub: async () => (await import('./commands/scrub.ts')).addScrub,
     gc: async () => (await import('./commands/gc.ts')).addGc,
     store: async () => (await import('./commands/store.ts')).addStore,
+    lent: async () => (await import('./commands/lent.ts')).addLent,
+    refuse: async () => (await import('./commands/refuse.ts')).addRefuse,
     version: async () => (await import('./commands/version.ts')).addVersion
   }
 })

@@ -4,18 +4,19 @@ import type { Command } from 'commander'
 const COMMON: Readonly<Record<string, readonly string[]>> = {
   'Run a network:': ['start', 'stop', 'invite', 'join', 'status', 'open'],
   'Try one on this machine:': ['cluster', 'testnet'],
-  'Store data:': ['put', 'get', 'cat', 'ls', 'rm', 'share', 'backup', 'restore', 'key', 's3']
+  'Store and read data:': ['put', 'get', 'cat', 'ls', 'rm', 'share', 'sums', 'mirror'],
+  'Back up, and serve S3:': ['backup', 'restore', 'key', 's3']
 }
 /** Width of the column of names, characters. */
 const NAME_WIDTH = 9
 
-export const FIRST_STEPS = `Back up with friends:
-  cairn open                 join or found a network of friends, in a browser
-
-First steps:
+export const FIRST_STEPS = `First steps:
   cairn cluster start 5      start five nodes on this machine
   echo hi | cairn put -      store data on three of them
-  cairn status               check the health of the network`
+  cairn status               check the health of the network
+
+Back up with friends:
+  cairn open                 join or found a network of friends, in a browser`
 
 const MORE_HELP = `More help:
   cairn help COMMAND         the options of a command
