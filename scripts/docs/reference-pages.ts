@@ -32,10 +32,8 @@ function settingsPage(): string {
       'writes a sample, and `cairn config show` prints each value with its source.',
     'The order of precedence is: flag, environment variable, `cairn.toml`, remembered value, default. A ' +
       'node remembers only `listen`, `advertise`, `seed`, `capacity`, `disk`, `index-dir`, ' +
-      '`lend`, `zone`, `name`, `max-offline` and the ' +
-      '[server flags](../operate/tls.md), ' +
-      'from its last start. An empty ' +
-      'variable counts as unset.',
+      '`lend`, `zone`, `name`, `max-offline`, `port-mapping` and the ' +
+      '[server flags](../operate/tls.md), from its last start. An empty variable counts as unset.',
     table(['key', 'type', 'default', 'meaning', 'variable'], rows)
   ])
 }

@@ -17,7 +17,7 @@ export interface SettingDefinition {
 export const SETTINGS: { readonly [K in keyof Required<Settings>]: SettingDefinition } = {
   listen: {
     type: 'list of addresses',
-    without: 'loopback only',
+    without: 'loopback; all interfaces among friends, in a public network or with mdns',
     about: 'Addresses on which other nodes reach this node',
     example: '["0.0.0.0:4001"]'
   },

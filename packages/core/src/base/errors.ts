@@ -72,7 +72,7 @@ const KINDS = {
   NOT_EMPTY: { status: 409, exit: 1, retryable: false },
   /** A retention, a legal hold or versioning protects the object or bucket from this change. */
   OBJECT_LOCKED: { status: 403, exit: 8, retryable: false },
-  /** The write would exceed the bucket's quota, or yours in a public network. */
+  /** The write would exceed the bucket's quota, or yours among friends or in a public network. */
   QUOTA_EXCEEDED: { status: 507, exit: 9, retryable: false },
   /** The request needs the time, but the clock is implausible, or object lock lacks a second clock. */
   CLOCK_UNCONFIRMED: { status: 503, exit: 11, retryable: true },
