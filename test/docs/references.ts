@@ -14,7 +14,7 @@ const SOURCE_PATH = /`((?:packages|scripts|test|docs|container|\.ci)\/[a-z\d./-]
 
 function pages(): string[] {
   const top = ['README', 'ARCHITECTURE', 'CONTRIBUTING', 'CHANGELOG', 'SECURITY'].map((name) => `${name}.md`)
-  return [...top, ...filesBelow('docs', '.md'), ...filesBelow('packages', '.md')]
+  return [...top, ...['docs', 'packages', 'scripts/bench'].flatMap((folder) => filesBelow(folder, '.md'))]
 }
 
 /** The anchors that GitHub derives from a page's headings. */

@@ -1,6 +1,6 @@
 /**
  * One network under one rule: an idle week without data, the first backups, the days of the story, and a
- * restore of every folder. docs/reference/benchmarks.md describes the scale and what it hides.
+ * restore of every folder. scripts/bench/README.md describes the scale and what it hides.
  */
 import { isDeepStrictEqual } from 'node:util'
 import { storedBlocks } from '../../../test/simulation/oracle/stored-blocks.ts'
