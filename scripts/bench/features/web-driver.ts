@@ -7,7 +7,7 @@ import { run } from '../daemons.ts'
 import { compareWith } from './drivers.ts'
 import type { Driver, Trial } from './trial.ts'
 
-const STEP_TIMEOUT_MS = 600_000
+const STEP_TIMEOUT_MS = 240_000
 
 /** @param signInUrl returns a new one, which also unlocks if the node encrypts */
 export function webDriver(signInUrl: () => Promise<string>, { encrypt }: { encrypt: boolean }): Driver {
@@ -24,7 +24,11 @@ export function webDriver(signInUrl: () => Promise<string>, { encrypt }: { encry
       await Promise.all([page.goto(url), encrypt && page.waitForResponse('**/v1/wrapping-key')])
       await goTo(page, 'Files')
       await upload(page, trial)
-      await download(page, trial)
+        .then(() => download(page, trial))
+        .catch(async (cause: unknown) => {
+          const shown = await page.locator('.toasts').innerText()
+          throw new Error(`the web UI did not finish, and shows: ${shown || 'no notification'}`, { cause })
+        })
     } finally {
       await browser.close()
     }
