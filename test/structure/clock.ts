@@ -146,6 +146,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'node/home/egress-limit.ts'
   ],
   'comparison with the clock of another machine or of the file system': [
+    'blocks/disk/read-ahead.ts',
     'blocks/disk/read-file.ts',
     'backup/caches/cache-file.ts',
     'backup/run/checks.ts',

@@ -25,7 +25,7 @@ export type Memory = (length: number) => Buffer
 
 /** With O_NONBLOCK, since a pipe in the file's place must not hang the walk. */
 const READ = constants.O_RDONLY | constants.O_NONBLOCK
-/** Size limit for synchronous reads and writes. A cached read takes 0.1 ms, less than the calls in the thread pool. */
+/** Size limit for synchronous calls. A cached read takes 0.1 ms, less than the calls in the thread pool. */
 export const SMALL_BYTES = 512 * 1024
 /** Attempts to read a small file that keeps changing. */
 const SMALL_TRIES_MAX = 3

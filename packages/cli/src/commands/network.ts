@@ -33,7 +33,8 @@ export function addNetwork(root: Command, program: Program): void {
         'min-copies: S3 and the file server refuse a write that cannot get this many copies. Deletes are ' +
         'exempt. The default is a majority; with 1, losing one node can lose acknowledged writes.\n\n' +
         'compression: compress blocks with zstd, on disk and between nodes. With off, compressed blocks ' +
-        'stay as they are.\n\nUnless the network is private, min-copies and compression apply to this node only.'
+        'stay as they are.\n\n' +
+        'Unless the network is private, min-copies and compression apply to this node only.'
     )
     .option('--yes', 'do not ask for confirmation')
     .action(act(program, set, { again: 'run the same command again to resume' }))
