@@ -1,10 +1,11 @@
 /** Backups with pages: what an update stores and reads, what a link reveals, and older backups. */
 // limit: 600 s
-import { createHash } from 'node:crypto'
+import { createHash, hash } from 'node:crypto'
 import { buffer } from 'node:stream/consumers'
 import {
   accessTo,
   createSealer,
+  DIGEST_NAMES,
   dagBlocks,
   digestsOf,
   encryptedRoot,
@@ -82,6 +83,8 @@ function backupsOf(initial: readonly (readonly [string, Uint8Array])[]) {
       const [bytes, cached] = [files.get(path) as Uint8Array, usesCache ? cache.get(path) : undefined]
       const known = cached?.bytes === bytes ? { known: cached.known } : undefined
       const content = {
+        // As from a walk that reads ahead.
+        ...(!known && { digests: Object.fromEntries(DIGEST_NAMES.map((name) => [name, hash(name, bytes)])) }),
         readSmall() {
           counts.reads++
           return known === undefined ? bytes : readAgain(bytes)
