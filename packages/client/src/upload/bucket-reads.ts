@@ -15,6 +15,7 @@ import {
 } from '@cairn/blocks'
 import { CairnError, type ErrorCode, toRefName } from '@cairn/core'
 import type { CID } from 'multiformats/cid'
+import { withBlockCache } from '../download/block-cache.ts'
 import type { Encryption } from '../encryption/encryption.ts'
 import { batched } from '../nodes/batching.ts'
 import { jsonPost, type Nodes } from '../nodes/nodes.ts'
@@ -24,6 +25,9 @@ import { watchBucket } from './bucket-watch.ts'
 
 /** Errors that one key of a batch can cause, or that only the route for batches has. */
 const KEY_ERROR_CODES: readonly ErrorCode[] = ['BAD_REQUEST', 'FORBIDDEN', 'DATA_LOST', 'NO_PROVIDER']
+
+/** The tree nodes that lookups retain: all of them for about 20,000 keys. */
+const CACHED_BYTES_MAX = 4 * 1024 * 1024
 
 interface ReadDeps extends TreeDeps {
   nodes: Nodes
@@ -60,6 +64,10 @@ export interface BucketReads {
 export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
   const { nodes, refs, encryption } = deps
   const bucketPath = `/v1/buckets/${encodeURIComponent(toRefName(name))}`
+  const lookupDeps = {
+    refs,
+    reader: { fetchBlock: withBlockCache(deps.reader.fetchBlock, CACHED_BYTES_MAX) }
+  }
   /** Only saves requests: reading from the root is right for every bucket. */
   let isEncrypted = false
 
@@ -126,7 +134,7 @@ export function createBucketReads(deps: ReadDeps, name: string): BucketReads {
   ): Promise<Lookup[]> => {
     const atNode = (await mayShowToNode(signal)) ? await lookUpAtNode(keys, withBytes, signal) : undefined
     if (atNode !== undefined) return atNode
-    const tree = await openTree(deps, name, { signal })
+    const tree = await openTree(lookupDeps, name, { signal })
     return keys.map((key) => (tree === undefined ? () => undefined : lookupIn(tree, key)))
   }
   const lookups = (withBytes: boolean): BucketReads['infoWithBytes'] => {
