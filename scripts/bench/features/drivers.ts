@@ -1,11 +1,14 @@
 /** The three sequences of operations: on files, on backups and on objects. Each compares what it reads. */
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { setTimeout as wait } from 'node:timers/promises'
 import type { Tool } from '../backup-tools.ts'
 import { run } from '../daemons.ts'
 import type { Driver, Input } from './trial.ts'
 
 const CLIENTS = 32
+/** A backup caches no younger file, and would then not find the folder unchanged. */
+const NOTE_AGE_MS = 2_000
 
 export interface FileStore {
   /** Returns what `get` needs. */
@@ -43,6 +46,7 @@ export function backupDriver(tool: Tool): Driver {
     const backUp = () => tool.backUp(input.name, [input.path, changing])
     await mkdir(changing)
     await writeFile(join(changing, 'note'), 'first')
+    await wait(NOTE_AGE_MS)
     await time('first', backUp)
     if (input.files.size > 1) {
       await time('unchanged', backUp)
