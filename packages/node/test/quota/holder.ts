@@ -1,18 +1,21 @@
 /** A holder of about half of the slots among six friends, with the accounts of an earlier placement. */
-import { keyOf } from '@cairn/blocks'
+import { cidOf, keyOf } from '@cairn/blocks'
 import { applyMember, createHolders, type Member, overFairShare, signChange } from '@cairn/core'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { cryptoOf, identityFromSeed } from '../../src/home/identity.ts'
 import type { Accounts, Balances } from '../../src/quota/accounts.ts'
 import { createHolderQuotas } from '../../src/quota/holder.ts'
-import { blocksOf } from '../support/nodes.ts'
 
 const GB = 1e9
 const NODES = [1, 2, 3, 4, 5, 6].map((seed) => identityFromSeed(new Uint8Array(32).fill(seed)))
 const OWNER = NODES[0]!
 const QUOTA = { nodes: [OWNER.id], offeredBytes: 300 * GB, quotaBytes: 100 * GB }
-const BLOCKS = blocksOf(20, 1_000).map(({ cid, bytes }) => ({ key: keyOf(cid), bytes }))
+/** Not random, because the number of them in the holder's slots decides how soon those are full. */
+const BLOCKS = Array.from({ length: 20 }, (_, i) => {
+  const bytes = new Uint8Array(1_000).fill(i)
+  return { key: keyOf(cidOf(bytes)), bytes }
+})
 
 interface Counted extends Pick<Balances, 'isHeld' | 'share'> {
   allGb: number
