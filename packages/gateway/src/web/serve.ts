@@ -3,7 +3,7 @@
  * API nor each other's storage. Without a token it serves only reads by CID, and share links.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { isInlined } from '@cairn/blocks'
+import { type GetBlock, isInlined } from '@cairn/blocks'
 import { CairnError } from '@cairn/core'
 import { originOf } from '@cairn/node/routes'
 import type { CID } from 'multiformats/cid'
@@ -169,19 +169,20 @@ async function read(
       throw new HttpError(412, `${cid} is not on the disk of this node`)
     return site.get(cid, { signal })
   }
-  const resolveRoot = async () => {
-    const { cid: root, replacedMs } =
-      'cid' in address.root ? { cid: address.root.cid, replacedMs: 0 } : await rootOf(site, address.root)
-    return { found: await find(root, address.path, getBlock), replacedMs }
-  }
-  const resolve = async () =>
-    (isLocal ? undefined : await findLoggedObject(site, address, wanted)) ?? (await resolveRoot())
-  const { found, replacedMs } = await resolve().catch((error: unknown) => {
-    // Gateways answer 404 for content that no node provides.
-    if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)
-    throw error
-  })
+  const logged = isLocal ? undefined : await findLoggedObject(site, address, wanted).catch(asNotFound)
+  const { found, replacedMs } = logged ?? (await findFromRoot(site, address, getBlock))
   res.setHeader('x-ipfs-path', address.rawPath)
   res.setHeader('x-ipfs-roots', found.roots.join(','))
   await respond({ site, address, wanted, req, res, getBlock, signal, replacedMs }, found)
+}
+
+async function findFromRoot(site: Site, { root, path }: Address, getBlock: GetBlock) {
+  const { cid, replacedMs } = 'cid' in root ? { cid: root.cid, replacedMs: 0 } : await rootOf(site, root)
+  return { found: await find(cid, path, getBlock).catch(asNotFound), replacedMs }
+}
+
+/** Gateways answer 404 for content that no node provides. */
+function asNotFound(error: unknown): never {
+  if (CairnError.is(error, 'NO_PROVIDER')) throw new HttpError(404, error.message)
+  throw error
 }
