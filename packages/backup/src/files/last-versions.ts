@@ -83,7 +83,7 @@ export function lastVersions(
     replaced = 0
     const unread: Path[] = []
     const absentDisks = new Set<string>()
-    /** The directories at, in or above the mount point of a disk, by their paths. */
+    /** The listed directories at, in or above a disk's mount point, by path, until they are yielded. */
     const affected = new Map<string, AffectedDirectory>()
 
     /** @param mount the absent disk that had the path. It is reported unless it had no file to miss. */
@@ -166,7 +166,10 @@ export function lastVersions(
       if (unread.length > 0) yield* replaceUnread()
       const directory = entry.type === 'directory' ? affected.get(entry.path.join('/')) : undefined
       if (directory === undefined) yield entry
-      else yield* withAbsentDisks(entry, directory)
+      else {
+        affected.delete(entry.path.join('/'))
+        yield* withAbsentDisks(entry, directory)
+      }
     }
     yield* replaceUnread()
   }

@@ -7,6 +7,7 @@ import { selectFiles } from '../files/file-selection.ts'
 import { checkNotOwn } from '../files/own-directories.ts'
 import { sourcesOf } from '../files/sources.ts'
 import { retainedStates, warnOfExposedKeys } from '../migrations/exposed-keys.ts'
+import { digestsToReadAhead } from './put.ts'
 import { type Uploaded, type UploadOptions, uploadSources } from './upload.ts'
 
 /** Checks the path before the caller creates anything, and returns the function that uploads it. */
@@ -35,6 +36,6 @@ export async function blocksOfPut(
   const { how } = selectFiles({ ...flags, strict: true }, { home })
   const options = omitUndefined({ hash, chunker: chunker === 'cdc' ? createCdc().chunker() : undefined })
   return input === undefined
-    ? treeBlocks(walkPath(path, { ...how, atOnce: true, readAhead: ['sha256'] }), options)
+    ? treeBlocks(walkPath(path, { ...how, atOnce: true, readAhead: digestsToReadAhead([], hash) }), options)
     : fileBlocks(input, options)
 }

@@ -1,7 +1,7 @@
 /** One put of an upload: its options, its walk, and the caches that spare it unchanged files. */
 import { stat } from 'node:fs/promises'
 import { basename, resolve } from 'node:path'
-import { DEFAULT_DIGESTS, inOrder, textOfCid } from '@cairn/blocks'
+import { DEFAULT_DIGESTS, type DigestName, inOrder, textOfCid } from '@cairn/blocks'
 import type { WalkPathOptions } from '@cairn/blocks/fs'
 import type { Put, PutOptions, PutResult, Ref, RefUpdate, TreeCache } from '@cairn/client'
 import { CairnError, omitUndefined } from '@cairn/core'
@@ -74,6 +74,11 @@ export function putOptionsOf({ context, options, encrypt }: Job, hooks: RefHooks
   }
 }
 
+/** The SHA-256 of a small file also gives the CID of its block, unless that has another hash. */
+export function digestsToReadAhead(stored: readonly DigestName[], hash: Passed['hash'] = 'sha2-256') {
+  return inOrder(hash === 'sha2-256' ? [...stored, 'sha256'] : stored)
+}
+
 interface Start {
   selection: FileSelection
   hooks: RefHooks
@@ -106,7 +111,7 @@ export async function startPut(
     : retained
   const { digests = DEFAULT_DIGESTS } = options
   const how: WalkPathOptions = {
-    readAhead: inOrder([...digests, 'sha256']), // that of a small file also gives the CID of its block
+    readAhead: digestsToReadAhead(digests, options.hash),
     ...omitUndefined({ shouldFlush: cache?.shouldFlush }),
     onRead(...read) {
       selection.how.onRead?.(...read)
