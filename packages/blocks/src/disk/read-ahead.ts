@@ -103,7 +103,7 @@ export class ReadAhead implements AsyncDisposable {
     }
     const [bytes, digests] = batch.results
     const own = digests[index]
-    return own === undefined ? entry : { ...entry, content: contentOf(read, bytes, own) }
+    return own === undefined ? entry : { ...entry, content: hashedContent(read, bytes, own) }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -142,7 +142,7 @@ export class ReadAhead implements AsyncDisposable {
   }
 }
 
-function contentOf(read: QueuedRead, bytes: Uint8Array, digests: Digests): HashedSource {
+function hashedContent(read: QueuedRead, bytes: Uint8Array, digests: Digests): HashedSource {
   const { start, size, flush } = read.batch.files[read.index] as SmallRead
   const readSmall = (): Uint8Array => {
     read.onRead(read.stats, read.queuedMs, flush)

@@ -26,7 +26,7 @@ import { watchBucket } from './bucket-watch.ts'
 /** Errors that one key of a batch can cause, or that only the route for batches has. */
 const KEY_ERROR_CODES: readonly ErrorCode[] = ['BAD_REQUEST', 'FORBIDDEN', 'DATA_LOST', 'NO_PROVIDER']
 
-/** The tree nodes that lookups retain: all of them for about 20,000 keys. */
+/** Limit on the tree nodes that lookups cache. An estimate. */
 const CACHED_BYTES_MAX = 4 * 1024 * 1024
 
 interface ReadDeps extends TreeDeps {
